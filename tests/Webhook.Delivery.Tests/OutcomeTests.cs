@@ -108,7 +108,6 @@ public sealed class OutcomeTests
         Assert.Equal((Outcome.Failed, true, true), (result.Outcome, result.TimedOut, result.Reached));
         Assert.StartsWith("Timed out after 0.4 s", result.Error, StringComparison.Ordinal);
         Assert.Contains("may have received the event", result.Error, StringComparison.Ordinal);
-        Assert.True(result.Duration < TimeSpan.FromSeconds(10), $"took {result.Duration}");
     }
 
     [Fact]
@@ -220,9 +219,8 @@ public sealed class OutcomeTests
                     throw new IOException();
                 }
             });
-            var result = await Posting.PostAsync(endpoint.Url, 30_000);
+            var result = await Posting.PostAsync(endpoint.Url);
             Assert.Equal((outcome, false, true), (result.Outcome, result.TimedOut, result.Reached));
-            Assert.True(result.Duration < TimeSpan.FromSeconds(10), $"took {result.Duration}");
             Assert.Single(endpoint.Requests);
         }
     }

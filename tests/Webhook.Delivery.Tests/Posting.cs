@@ -8,9 +8,13 @@ namespace Webhook.Tests.Delivery;
 /// <summary>Creates HTTP clients and requests for tests.</summary>
 internal static class Posting
 {
+    /// <summary>Ten minutes. <c>PostAsync</c> gives up long before, so a POST that returns has not waited for this.</summary>
+    public const int DistantTimeout = 600_000;
+
     public static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(1_614_265_330);
 
-    public static WebhookHttpClient Poster(int timeoutMs = 30_000, INameResolver? names = null, params string[] allowed) =>
+    public static WebhookHttpClient Poster(
+        int timeoutMs = DistantTimeout, INameResolver? names = null, params string[] allowed) =>
         Poster(
             new DeliveryOptions { Timeout = TimeSpan.FromMilliseconds(timeoutMs) },
             names ?? new SystemNameResolver(new DeliveryOptions()),
@@ -32,11 +36,14 @@ internal static class Posting
     private static Secret? SecretOf(string? text) => text is null ? null : new Secret(text);
 
     public static async Task<PostResult> PostAsync(
-        Uri url, int timeoutMs = 30_000, string? authorization = null, INameResolver? names = null)
+        Uri url, int timeoutMs = DistantTimeout, string? authorization = null, INameResolver? names = null)
     {
         using var poster = Poster(timeoutMs, names);
-        return await poster.PostAsync(Request(url, authorization), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+        return await PostAsync(poster, url, authorization);
     }
+
+    public static Task<PostResult> PostAsync(WebhookHttpClient poster, Uri url, string? authorization = null) =>
+        poster.PostAsync(Request(url, authorization), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
 
     /// <summary>Queues a POST for a healthy subscription, and also returns a task for its result.</summary>
     public static (IPendingPost Post, Task<PostResult?> Completion) Begin(IPostQueue queue, PostRequest request, DateTimeOffset due)

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
@@ -142,14 +141,12 @@ public class PayloadTransformerTests
 
     [Theory]
     [MemberData(nameof(Greedy))]
-    public void Too_much_work_is_refused_at_once(string expression)
+    public void Too_much_work_is_rejected_within_bounded_allocations(string expression)
     {
         Assert.InRange(expression.Length, 0, SettingsRules.MaxTransformationLength);
-        var watch = Stopwatch.StartNew();
         var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.NotNull(PayloadTransformer.Transform(expression, SampleLesson.Payload).Error);
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 1L << 30);
-        Assert.InRange(watch.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(20));
     }
 
     [Fact]

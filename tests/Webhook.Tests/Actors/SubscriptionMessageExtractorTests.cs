@@ -5,7 +5,7 @@ using Webhook.Cluster.Actors;
 
 namespace Webhook.Tests.Actors;
 
-public sealed class SubscriptionMessageExtractorTests
+public sealed class SubscriptionMessageExtractorTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Fact]
     public void Every_subscription_stays_in_the_shard_that_remembers_it()
@@ -21,7 +21,7 @@ public sealed class SubscriptionMessageExtractorTests
     {
         const string id = "customer-1837947895";
         Assert.Equal(int.MinValue, MurmurHash.StringHash(id));
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         await node.CreateAsync(id, "https://example.com/hook");
         var view = await node.GetAsync($"/v1/subscriptions/{id}");
         Assert.Equal("Idle", view.GetProperty("phase").GetString());

@@ -2,7 +2,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Cli;
 
-public sealed class SubscriptionCommandTests : IDisposable
+public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
 {
     private const string Key = "operator-key-0123456789abcdef0123456789";
 
@@ -55,29 +55,29 @@ public sealed class SubscriptionCommandTests : IDisposable
     [Fact]
     public async Task Empty_standard_input_does_not_remove_a_secret()
     {
-        await using var node = await ApiNode.StartAsync();
-        string[] set = ["subscription", "set", "customer-1", "--url", node.Http.BaseAddress!.ToString()];
+        var node = shared.Node;
+        string[] set = ["subscription", "set", "no-input", "--url", node.Http.BaseAddress!.ToString()];
         Assert.Equal(0, (await CommandRunner.RunWithInputAsync("Bearer a\n", [.. set, "--callback-url", "https://example.com/hook", "--authorization", "-"])).Code);
         foreach (var input in new[] { "", "\n", "\uFEFF\r\n" })
         {
             var (code, _, error) = await CommandRunner.RunWithInputAsync(input, [.. set, "--authorization", "-"]);
             Assert.Equal(1, code);
             Assert.StartsWith("--authorization: standard input was empty", error, StringComparison.Ordinal);
-            Assert.True((await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("authorization_set").GetBoolean());
+            Assert.True((await node.GetAsync("/v1/subscriptions/no-input")).GetProperty("authorization_set").GetBoolean());
         }
 
         Assert.Equal(0, (await CommandRunner.RunAsync([.. set, "--authorization", ""])).Code);
-        Assert.False((await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("authorization_set").GetBoolean());
+        Assert.False((await node.GetAsync("/v1/subscriptions/no-input")).GetProperty("authorization_set").GetBoolean());
     }
 
     [Fact]
     public async Task A_header_value_from_a_file_is_sent_without_the_byte_order_mark_and_the_line_break()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = await ApiNode.StartAsync();
-        string[] set = ["subscription", "set", "customer-1", "--url", node.Http.BaseAddress!.ToString(), "--callback-url", endpoint.Url, "--authorization", "-"];
+        var node = shared.Node;
+        string[] set = ["subscription", "set", "from-file", "--url", node.Http.BaseAddress!.ToString(), "--callback-url", endpoint.Url, "--authorization", "-"];
         Assert.Equal(0, (await CommandRunner.RunWithInputAsync("\uFEFFBearer abc\r\n", set)).Code);
-        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/test");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/from-file/test");
         Assert.Equal("Bearer abc", Assert.Single(endpoint.All).Headers["Authorization"]);
         var (_, output, _) = await CommandRunner.RunWithInputAsync("Authorization: Bearer abc", set);
         Assert.Matches("warning +The header value starts with the header's name", output);
@@ -87,30 +87,30 @@ public sealed class SubscriptionCommandTests : IDisposable
     public async Task Commands_set_headers_preview_a_transformation_and_generate_a_secret()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         string[] url = ["--url", node.Http.BaseAddress!.ToString()];
         var (code, output, error) = await CommandRunner.RunWithInputAsync(
             "hush-1\nhush-2\n{name: user.name,\n id: user.id}\n",
-            ["subscription", "set", "customer-1", "--callback-url", endpoint.Url, "--header", "X-Api-Key", "--header", "X-Other", "--header", "X-Tenant: 5", "--transformation", "-", .. url]);
+            ["subscription", "set", "cli-shaped", "--callback-url", endpoint.Url, "--header", "X-Api-Key", "--header", "X-Other", "--header", "X-Tenant: 5", "--transformation", "-", .. url]);
         Assert.True(code == 0, error);
         Assert.Matches("headers_set +X-Api-Key, X-Other, X-Tenant", output);
         Assert.DoesNotContain("hush", output, StringComparison.Ordinal);
-        Assert.Matches("headers_set +X-Api-Key, X-Tenant", await OkAsync(node, "subscription", "set", "customer-1", "--header", "X-Other:", "--contact-email", "webhooks@example.com"));
-        await OkAsync(node, "subscription", "test", "customer-1");
+        Assert.Matches("headers_set +X-Api-Key, X-Tenant", await OkAsync(node, "subscription", "set", "cli-shaped", "--header", "X-Other:", "--contact-email", "webhooks@example.com"));
+        await OkAsync(node, "subscription", "test", "cli-shaped");
         var post = Assert.Single(endpoint.All);
         Assert.Equal(("hush-1", "5", """{"name":"Sample Sampleson","id":"1"}"""), (post.Headers["X-Api-Key"], post.Headers["X-Tenant"], System.Text.Encoding.UTF8.GetString(post.Body)));
 
-        Assert.Matches("\"id\": \"1\"", await OkAsync(node, "subscription", "preview", "customer-1", "--transformation", "{id: user.id}"));
-        await FailsAsync(node, "Character 8: ", "subscription", "preview", "customer-1", "--transformation", "user.id)");
-        Assert.Matches("secret +whsec_", await OkAsync(node, "subscription", "secret", "customer-1"));
+        Assert.Matches("\"id\": \"1\"", await OkAsync(node, "subscription", "preview", "cli-shaped", "--transformation", "{id: user.id}"));
+        await FailsAsync(node, "Character 8: ", "subscription", "preview", "cli-shaped", "--transformation", "user.id)");
+        Assert.Matches("secret +whsec_", await OkAsync(node, "subscription", "secret", "cli-shaped"));
     }
 
     [Fact]
     public async Task Setting_a_URL_that_can_only_fail_prints_a_warning()
     {
-        await using var node = await ApiNode.StartAsync();
-        Assert.Matches(@"warning +.*169\.254\.169\.254.* Webhook:Delivery:AllowedNetworks\.", await OkAsync(node, "subscription", "set", "customer-1", "--callback-url", "http://169.254.169.254/latest"));
-        Assert.DoesNotContain("warning", await OkAsync(node, "subscription", "set", "customer-2", "--callback-url", "https://example.com/hook"), StringComparison.Ordinal);
+        var node = shared.Node;
+        Assert.Matches(@"warning +.*169\.254\.169\.254.* Webhook:Delivery:AllowedNetworks\.", await OkAsync(node, "subscription", "set", "cli-warn-1", "--callback-url", "http://169.254.169.254/latest"));
+        Assert.DoesNotContain("warning", await OkAsync(node, "subscription", "set", "cli-warn-2", "--callback-url", "https://example.com/hook"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -71,10 +71,10 @@ internal static class CommandRunner
     private static string WithLf(string text) => text.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 
     /// <summary>
-    /// Whether the command starts a node or a server, reads a node's settings, prints the program's name or version, or uses the
+    /// Whether the command starts a node or a server, looks for a node's URL, prints the program's name or version, or uses the
     /// standard streams as bytes.
     /// </summary>
     private static bool NeedsProcess(string[] arguments) => CommandLine.StartsNode(arguments) || arguments is
-        ["demo" or "sample" or "database" or "health" or "help" or "version", ..] or [_, "help", ..]
-        or ["subscription", "export", ..] or ["event", "send" or "statement", ..];
+        ["demo" or "sample" or "health" or "help" or "version", ..] or [_, "help", ..]
+        or ["database", "recover", ..] or ["subscription", "export", ..] or ["event", "send" or "statement", ..];
 }

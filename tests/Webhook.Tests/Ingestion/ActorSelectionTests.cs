@@ -6,14 +6,14 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Tests.Ingestion;
 
-public sealed class ActorSelectionTests
+public sealed class ActorSelectionTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Fact]
     public async Task A_service_with_a_plain_ActorSelection_gets_a_receipt_for_each_event_and_the_endpoint_its_POST()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = await ApiNode.StartAsync();
-        await node.CreateAsync("plain-1", endpoint.Url);
+        var node = shared.Node;
+        await node.CreateAsync("select-1", endpoint.Url);
         using var service = ActorSystem.Create("service", ConfigurationFactory
             .ParseString("""
                 akka.actor.provider = remote
@@ -24,8 +24,8 @@ public sealed class ActorSelectionTests
             .WithFallback(MessagesSerializer.BindingsConfig));
         var gateway = service.ActorSelection($"{node.Address}/user/lesson-events");
 
-        Assert.Equal(new Accepted("plain-1", "event-1"), await AskAsync(gateway, "plain-1"));
-        Assert.Equal(new Duplicate("plain-1", "event-1"), await AskAsync(gateway, "plain-1"));
+        Assert.Equal(new Accepted("select-1", "event-1"), await AskAsync(gateway, "select-1"));
+        Assert.Equal(new Duplicate("select-1", "event-1"), await AskAsync(gateway, "select-1"));
         var rejected = Assert.IsType<Rejected>(await AskAsync(gateway, "nobody"));
         Assert.Equal(RejectReason.NoSubscription, rejected.Reason);
         await endpoint.CountAsync(1);
@@ -37,12 +37,12 @@ public sealed class ActorSelectionTests
     public async Task A_batch_gets_a_receipt_for_each_of_its_events_whatever_becomes_of_them()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = await ApiNode.StartAsync();
-        await node.CreateAsync("plain-1", endpoint.Url);
+        var node = shared.Node;
+        await node.CreateAsync("select-2", endpoint.Url);
         var receipts = new ConcurrentQueue<Receipt>();
         var sender = node.System.ActorOf(Props.Create(() => new Sender(receipts)));
-        var (first, second) = (Rendered("plain-1", "event-1"), Rendered("plain-1", "event-2"));
-        var broken = new RenderedEvent("plain-1", "event-3", "{}"u8.ToArray());
+        var (first, second) = (Rendered("select-2", "event-1"), Rendered("select-2", "event-2"));
+        var broken = new RenderedEvent("select-2", "event-3", "{}"u8.ToArray());
         node.System.ActorSelection("/user/lesson-events").Tell(new EventBatch([first, broken, Rendered("nobody", "event-4"), second, first]), sender);
         await Eventually.TrueAsync(() => receipts.Count == 5, "each of five events has its receipt");
         Assert.Equal(

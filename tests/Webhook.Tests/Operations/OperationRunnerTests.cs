@@ -12,7 +12,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Operations;
 
-public sealed class OperationRunnerTests
+public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Url = "https://example.com/hook";
 
@@ -61,9 +61,9 @@ public sealed class OperationRunnerTests
     [Fact]
     public async Task An_operation_checks_its_permission_whatever_the_page_offers()
     {
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         var (subscriptions, events) = (Get<SubscriptionOperations>(node), Get<EventOperations>(node));
-        var (view, other) = (await CreateAsync(node, "a"), await CreateAsync(node, "b"));
+        var (view, other) = (await CreateAsync(node, "op-a"), await CreateAsync(node, "op-b"));
         var (customer, url) = (CustomerOf(view), SettingsChange.None with { CallbackUrl = Url });
 
         Assert.Null((await subscriptions.PutAsync(customer, view, url)).Rejection);
@@ -72,7 +72,7 @@ public sealed class OperationRunnerTests
             new[]
             {
                 (await subscriptions.PutAsync(customer, other, url)).Rejection,
-                (await subscriptions.PutAsync(customer, "a", url)).Rejection,
+                (await subscriptions.PutAsync(customer, "op-a", url)).Rejection,
                 (await subscriptions.PutAsync(customer, view, SettingsChange.None with { MaxInFlight = 2 })).Rejection,
                 (await subscriptions.PutAsync(customer, view, SettingsChange.None with { Pause = true })).Rejection,
                 (await subscriptions.PutAsync(customer, view, SettingsChange.None with { EncryptedSecrets = new Dictionary<string, string?>() })).Rejection,
@@ -81,11 +81,11 @@ public sealed class OperationRunnerTests
                 (await events.DropParkedAsync(customer, view, null)).Rejection,
                 (await events.ReplayParkedAsync(Staff(ApiRole.Support), view)).Rejection,
                 (await subscriptions.AcceptInvitationAsync(Anonymous with { Invitation = new Invitation("c", "ops", 0) }, "d", url)).Rejection,
-                (await subscriptions.TestAsync(Anonymous with { Invitation = new Invitation("a", "ops", 0) }, view)).Rejection,
+                (await subscriptions.TestAsync(Anonymous with { Invitation = new Invitation("op-a", "ops", 0) }, view)).Rejection,
             },
             rejection => Assert.Same(OperationRunner.NotAllowed, rejection));
         Assert.Same(OperationRunner.NotVisible, (await events.CompareAsync(customer, other, default)).Rejection);
-        Assert.Same(OperationRunner.NotVisible, (await subscriptions.ReadAsync(Staff(ApiRole.Reader), "a")).Rejection);
+        Assert.Same(OperationRunner.NotVisible, (await subscriptions.ReadAsync(Staff(ApiRole.Reader), "op-a")).Rejection);
 
         await subscriptions.PauseAsync(Operator, view);
         Assert.Equal(CommandRejected.PausedByOperator, (await subscriptions.ResumeAsync(customer, view)).Rejection);
@@ -95,14 +95,14 @@ public sealed class OperationRunnerTests
     [Fact]
     public async Task An_outdated_page_neither_reactivates_a_subscription_nor_reaches_its_next_generation()
     {
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         var subscriptions = Get<SubscriptionOperations>(node);
-        var view = await CreateAsync(node, "a");
+        var view = await CreateAsync(node, "outdated");
         var url = SettingsChange.None with { CallbackUrl = Url };
 
-        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/a");
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/outdated");
         Assert.Equal(CommandError.Conflict, (await subscriptions.PutAsync(CustomerOf(view), view, url)).Rejection?.Reason);
-        await CreateAsync(node, "a");
+        await CreateAsync(node, "outdated");
         Assert.Same(OperationRunner.NotVisible, (await subscriptions.PutAsync(CustomerOf(view), view, url)).Rejection);
         Assert.Same(OperationRunner.NotVisible, (await Get<EventOperations>(node).CompareAsync(CustomerOf(view), view, default)).Rejection);
     }

@@ -9,7 +9,7 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Security;
 
-public sealed class ApiKeyTests
+public sealed class ApiKeyTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Fact]
     public async Task Sender_key_only_sends_events_operator_key_has_full_access_and_no_key_has_none()
@@ -141,7 +141,7 @@ public sealed class ApiKeyTests
     [Fact]
     public async Task OpenAPI_document_describes_every_route()
     {
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         var paths = (await node.GetAsync("/openapi/v1.json")).GetProperty("paths");
         string[] expected =
         [

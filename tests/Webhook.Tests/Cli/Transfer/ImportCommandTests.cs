@@ -4,7 +4,7 @@ using System.Text.Json;
 namespace Webhook.Tests.Cli.Transfer;
 
 [HasSystemTests]
-public sealed class ImportCommandTests : IDisposable
+public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
 {
     private const string Url = "https://example.com/hook";
     private const string Secret = "whsec_dGhlaXItZXhpc3Rpbmctc2lnbmluZy1zZWNyZXQ=";
@@ -100,7 +100,7 @@ public sealed class ImportCommandTests : IDisposable
     [InlineData("id,callback_url\n")]
     public async Task A_file_without_subscriptions_is_an_error(string text)
     {
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         var (code, _, error) = await ImportAsync(node, text);
         Assert.Equal(1, code);
         Assert.Contains("no subscriptions", error, StringComparison.Ordinal);

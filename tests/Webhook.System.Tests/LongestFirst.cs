@@ -39,7 +39,9 @@ internal sealed class LongestFirst(
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
         nameof(Clustering.NoDatabaseTests), nameof(Documentation.MoveFromSqliteTests), nameof(Outbox.RelayTests),
         nameof(Clustering.EvictionTests), nameof(Clustering.SilentFaultTests), nameof(Persistence.SilentHostTests),
-        nameof(Telemetry.NodeLogTests),
+        nameof(Telemetry.NodeLogTests), nameof(Clustering.SharedDatabaseTests), nameof(Released.RollbackTests),
+        nameof(Cli.RecoverCommandTests), nameof(Clustering.ReachabilityTests), nameof(Clustering.DiscoveryTests),
+        nameof(Released.ReleasedOutboxTests), nameof(Hosting.StoppedNodeTests),
         nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
         nameof(Api.ClusterApiTests), nameof(Cli.ClusterDemoTests),
         nameof(Documentation.RestorePageTests), nameof(Documentation.MigrationSampleTests),
@@ -57,7 +59,7 @@ internal sealed class LongestFirst(
         var undisturbed = Task.WhenAll(Named(Undisturbed).Select(collection => RunAsync(new([collection]))));
         var underTraffic = RunAsync(new(Named(UnderTraffic)));
         // Most tests wait more than they compute.
-        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 2)
+        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 3)
             .Concat(Enumerable.Repeat(Task.WhenAll(undisturbed, underTraffic), 2));
         await Task.WhenAll(workers.Select(async before =>
         {

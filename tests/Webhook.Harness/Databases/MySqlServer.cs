@@ -159,9 +159,7 @@ public sealed class MySqlServer : IReplicatedServer
         [
             .. program, $"--port={_connection.Port}", $"--bind-address={_connection.Server}",
             $"--socket={Path.Combine(_folder, "socket")}", $"--pid-file={Path.Combine(_folder, "pid")}", $"--init-file={users}", "--skip-name-resolve",
-            "--max-connections=500",
-            // By default, the server drops a client whose handshake stalls for 10 s.
-            "--connect-timeout=60", .. options,
+            "--max-connections=500", .. options,
         ];
         _process = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = "/" })!;
         _process.OutputDataReceived += (_, line) => _output.Add(line.Data);

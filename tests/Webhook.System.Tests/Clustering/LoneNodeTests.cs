@@ -42,7 +42,7 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
         using var second = NodeOn(shared);
         await first.StartAsync();
         await EndsUnreadyAsync(second);
-        await Eventually.TrueAsync(() => first.IsReadyAsync(), "the first node is still ready");
+        Assert.True(await first.IsReadyAsync());
     }
 
     private static async Task EndsInAnotherContainerAsync()
@@ -69,7 +69,7 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
     private static async Task EndsUnreadyAsync(NodeProcess second)
     {
         await second.StartAsync(untilReady: false);
-        Assert.Equal(1, await second.ExitedAsync(TimeSpan.FromMinutes(4)));
+        Assert.Equal(1, await second.ExitedAsync(TimeSpan.FromSeconds(120)));
         Assert.DoesNotContain("is JOINING", second.Output, StringComparison.Ordinal);
         Assert.Contains("SeedNodes", second.Output, StringComparison.Ordinal);
         Assert.Contains("strategy: Recreate", second.Output, StringComparison.Ordinal);

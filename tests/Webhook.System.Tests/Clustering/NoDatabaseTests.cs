@@ -39,8 +39,7 @@ public sealed class NoDatabaseTests
         var tracker = peer.Services.GetRequiredService<PeerTracker>();
         var longEnough = tracker.CommittedFor + EvictionRules.DatabaseGracePeriod + TimeSpan.FromSeconds(3);
         await Eventually.TrueAsync(() => tracker.CommittedFor > longEnough, () => peer.Output, seconds: 120);
-        // A stall makes a member unreachable for a moment, but a member that has left never returns.
-        await Eventually.TrueAsync(() => peer.HasMembersAsync(2), () => $"the node is still a member; {cut.Output}");
+        Assert.True(await peer.HasMembersAsync(2), cut.Output);
 
         links.First.TargetPort = null;
         links.First.Restart();

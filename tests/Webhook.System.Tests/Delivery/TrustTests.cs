@@ -14,7 +14,7 @@ namespace Webhook.Tests.Delivery;
 /// <summary>How a node process handles the machine's trust store, system proxies and unusual TLS endpoints.</summary>
 public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode>
 {
-    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
 
     private readonly EndpointAuthority _authority = shared.Authority;
 

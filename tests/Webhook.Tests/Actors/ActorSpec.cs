@@ -25,9 +25,9 @@ public abstract class ActorSpec : TestKit
         akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit"
         akka.loglevel = WARNING
         # AwaitCondition polls only ten times within this timeout, so use AwaitAssert.
-        akka.test.single-expect-default = 30s
-        akka.test.filter-leeway = 30s
-        akka.test.startup-timeout = 30s
+        akka.test.single-expect-default = 10s
+        akka.test.filter-leeway = 10s
+        akka.test.startup-timeout = 10s
         akka.persistence.journal.plugin = "akka.persistence.journal.test"
         akka.persistence.journal.test.class = "Akka.Persistence.TestKit.TestJournal, Akka.Persistence.TestKit"
         akka.persistence.journal.test.plugin-dispatcher = "akka.actor.default-dispatcher"

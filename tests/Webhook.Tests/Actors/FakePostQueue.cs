@@ -20,9 +20,9 @@ internal sealed class FakePostQueue(Func<DateTimeOffset> now) : IPostQueue
     public bool HasPermits { get; set; } = true;
 
     /// <summary>The next POST; fails when none begins.</summary>
-    public Post Next() => _posts.TryTake(out var post, TimeSpan.FromSeconds(30))
+    public Post Next() => _posts.TryTake(out var post, TimeSpan.FromSeconds(10))
         ? post
-        : throw new TimeoutException("A POST was expected; none began within 30 s.");
+        : throw new TimeoutException("A POST was expected; none began within 10 s.");
 
     /// <summary>How many POSTs began that the test has not looked at.</summary>
     public int Unseen => _posts.Count;

@@ -94,9 +94,9 @@ public sealed class OperatorNotificationTests : ActorSpec
     }
 
     private (AcceptEvent OperatorNotification, TaskCompletionSource<Receipt> Answer) Next() =>
-        _handedOver.TryTake(out var next, TimeSpan.FromSeconds(30))
+        _handedOver.TryTake(out var next, TimeSpan.FromSeconds(10))
             ? next
-            : throw new TimeoutException("A notification was expected; none came within 30 s.");
+            : throw new TimeoutException("A notification was expected; none came within 10 s.");
 
     private AcceptEvent Answer(Func<AcceptEvent, Receipt> answer)
     {

@@ -15,7 +15,7 @@ public sealed class ReceiptAggregatorTests : TestKit
     private readonly IActorRef _gateway;
 
     public ReceiptAggregatorTests()
-        : base("akka.test.single-expect-default = 30s")
+        : base("akka.test.single-expect-default = 10s")
     {
         _sender = CreateTestProbe();
         _gateway = Sys.ActorOf(Props.Create(() => new Gateway()));
@@ -30,7 +30,7 @@ public sealed class ReceiptAggregatorTests : TestKit
         var arrived = new List<Receipt>();
         while (arrived.Count < receipts.Count)
         {
-            var message = _sender.ReceiveOne(TimeSpan.FromSeconds(30));
+            var message = _sender.ReceiveOne(TimeSpan.FromSeconds(10));
             var batch = message is ReceiptBatch several ? several.Receipts : [Assert.IsType<Accepted>(message)];
             Assert.InRange(batch.Count, 1, 128);
             arrived.AddRange(batch);
@@ -47,7 +47,7 @@ public sealed class ReceiptAggregatorTests : TestKit
         receipts.ForEach(r => receiver.Tell(r));
         for (var arrived = 0; arrived < receipts.Count;)
         {
-            var message = _sender.ReceiveOne(TimeSpan.FromSeconds(30));
+            var message = _sender.ReceiveOne(TimeSpan.FromSeconds(10));
             Assert.InRange(MessagesSerializer.Table.Write(message).Length, 1, 250_000);
             arrived += message is ReceiptBatch several ? several.Receipts.Count : 1;
         }

@@ -19,7 +19,7 @@ public sealed class SubscriptionClientTests : TestKit
     private readonly SubscriptionClient _client;
 
     public SubscriptionClientTests()
-        : base("akka.test.single-expect-default = 30s")
+        : base("akka.test.single-expect-default = 10s")
     {
         _region = CreateTestProbe();
         var directory = new SubscriptionDirectory((_, _) => Task.FromResult(new HashSet<string>()));

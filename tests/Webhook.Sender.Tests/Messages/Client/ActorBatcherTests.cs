@@ -5,7 +5,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-public sealed class ActorBatcherTests() : TestKit("akka.test.single-expect-default = 30s")
+public sealed class ActorBatcherTests() : TestKit("akka.test.single-expect-default = 10s")
 {
     private readonly FakeTimeProvider _clock = new();
 

@@ -17,7 +17,7 @@ public sealed class EventSenderActorTests : TestKit
     private IReadOnlyList<ActorPath> _beganWith = [];
 
     public EventSenderActorTests()
-        : base("akka.test.single-expect-default = 30s")
+        : base("akka.test.single-expect-default = 10s")
     {
         _clients = CreateTestProbe();
         Func<IEnumerable<ActorPath>, Props> createClient = learnt =>

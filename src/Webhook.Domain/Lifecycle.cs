@@ -45,7 +45,7 @@ public enum LifecycleTrigger
     Idle,
     LowMemory,
     HandOff,
-    CheckEnded,
+    DatabaseCheckEnded,
 
     /// <summary>The actor asks its shard to passivate it.</summary>
     Passivate,

@@ -17,7 +17,7 @@ public static class LifecycleRules
         (Running or Checking or CheckingToEvict, Idle) => CheckingToPassivate,
         (Running or Checking or CheckingToPassivate, LowMemory) => CheckingToEvict,
         (_, HandOff) when state.IsLoaded() => CheckingToStop,
-        (_, CheckEnded) when state.IsChecking() => Running,
+        (_, DatabaseCheckEnded) when state.IsChecking() => Running,
 
         (Running, Passivate) => Passivating,
         (Passivating, RequestReturned) => Running,

@@ -215,7 +215,7 @@ public sealed partial class SubscriptionActor
         if (decision.LastRecord != _recoveredRecord)
         {
             // The journal has grown since the recovery, or it is behind a snapshot that was saved after a failover.
-            RequestCheck(LifecycleTrigger.PossibleLoss);
+            RequestDatabaseCheck(LifecycleTrigger.PossibleLoss);
         }
 
         ReleaseBuffered(OnSubscriptionMessage);
@@ -255,7 +255,7 @@ public sealed partial class SubscriptionActor
     }
 
     /// <summary>Checks the database now, or soon if a running check may have read it too early.</summary>
-    private void RequestCheck(LifecycleTrigger reason)
+    private void RequestDatabaseCheck(LifecycleTrigger reason)
     {
         if (Lifecycle.IsChecking())
         {
@@ -273,7 +273,7 @@ public sealed partial class SubscriptionActor
 
     /// <summary>Each kind of check has its own timer, because the memory budget does not repeat its request.</summary>
     private void RepeatCheckLater(LifecycleTrigger reason) =>
-        Timers.StartSingleTimer(reason, new RepeatCheck(reason), CheckRetryDelay);
+        Timers.StartSingleTimer(reason, new RepeatDatabaseCheck(reason), CheckRetryDelay);
 
     /// <summary>Compares the database with this incarnation's state. A running check is not repeated.</summary>
     private void CheckDatabase(LifecycleTrigger reason)
@@ -299,7 +299,7 @@ public sealed partial class SubscriptionActor
     private void OnDatabaseChecked(DatabaseChecked result)
     {
         var check = Lifecycle;
-        Transition(LifecycleTrigger.CheckEnded);
+        Transition(LifecycleTrigger.DatabaseCheckEnded);
         if (result.Decision is not { } decision)
         {
             ReportFailure(result);

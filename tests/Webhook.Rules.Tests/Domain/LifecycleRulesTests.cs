@@ -18,7 +18,7 @@ public sealed class LifecycleRulesTests
     [InlineData(Checking, Admitted, Ready, PossibleLoss)]
     [InlineData(CheckingToPassivate, Admitted, Ready, PossibleLoss, Idle)]
     [InlineData(CheckingToEvict, Admitted, Ready, Idle, LowMemory)]
-    [InlineData(Passivating, Admitted, Ready, Idle, CheckEnded, Passivate)]
+    [InlineData(Passivating, Admitted, Ready, Idle, DatabaseCheckEnded, Passivate)]
     [InlineData(Running, Admitted, Ready, Passivate, RequestReturned)]
     public void The_diagrams_paths_lead_to_their_states(Lifecycle expected, params LifecycleTrigger[] triggers) =>
         Assert.Equal(expected, triggers.Aggregate(Unloaded, LifecycleRules.After));
@@ -40,7 +40,7 @@ public sealed class LifecycleRulesTests
 
     [Fact]
     public void A_check_lasts_exactly_until_its_result_or_a_stop() =>
-        AssertNever(s => s.Before.IsChecking() && s.After.IsChecking() == (s.Last is CheckEnded or Stop));
+        AssertNever(s => s.Before.IsChecking() && s.After.IsChecking() == (s.Last is DatabaseCheckEnded or Stop));
 
     [Fact]
     public void A_loaded_actor_never_ignores_a_hand_off() =>

@@ -28,46 +28,48 @@ internal sealed class EventSenderActor : UntypedActor
 
     private readonly Func<IEnumerable<ActorPath>, Props> _createClient;
     private readonly HashSet<ActorPath> _knownNodes;
-    private readonly IActorRef _receipts;
+    private readonly ReceiptReceivers _receivers;
     private readonly Func<TimeSpan> _silence;
     private readonly TimeProvider _clock;
     private readonly ActorBatcher<RenderedEvent> _batcher;
 
     private IActorRef _client;
+    private IActorRef _batchReceiver = ActorRefs.Nobody;
     private long _clientSince;
     private bool _hasCancellation;
 
     /// <param name="createClient">Creates a cluster client that starts with the contact points and the given nodes.</param>
     /// <param name="knownNodes">The nodes discovered so far. The actor keeps this set up to date for its successor.</param>
-    /// <param name="receipts">The actor that receives all receipts.</param>
+    /// <param name="receipts">The calls that are waiting for a receipt.</param>
     /// <param name="silence">Returns how long the sender has been waiting without any receipt.</param>
     /// <param name="clock">Measures the cluster client's age.</param>
     public EventSenderActor(
-        Func<IEnumerable<ActorPath>, Props> createClient, HashSet<ActorPath> knownNodes, IActorRef receipts,
+        Func<IEnumerable<ActorPath>, Props> createClient, HashSet<ActorPath> knownNodes, PendingReceipts receipts,
         Func<TimeSpan> silence, TimeProvider clock)
     {
         _createClient = createClient;
         _knownNodes = knownNodes;
-        _receipts = receipts;
+        _receivers = new ReceiptReceivers(Context, receipts);
         _silence = silence;
         _clock = clock;
         _client = StartClient();
         _batcher = new ActorBatcher<RenderedEvent>(
-            EventBatch.MaxEvents, EventBatch.MaxBytes, EventBatch.SizeOf, Send, TimeProvider.System);
+            EventBatch.MaxEvents, EventBatch.MaxBytes, EventBatch.SizeOf, events => Send(events, _batchReceiver),
+            TimeProvider.System);
     }
 
     protected override void OnReceive(object message)
     {
         switch (message)
         {
-            case RenderedEvent rendered:
-                _batcher.Add(rendered, Self);
+            case PendingReceipt call:
+                AddToBatch(call);
                 break;
             case Retry retry:
                 ReplaceSilentClient();
                 // The retry must not overtake older events that are still waiting for their batch.
                 _batcher.Send();
-                Send([retry.Event]);
+                Send([retry.Call.Event], _receivers.ForRetry(retry.Call));
                 break;
             case Cancellation:
                 _hasCancellation = true;
@@ -75,7 +77,7 @@ internal sealed class EventSenderActor : UntypedActor
                 break;
             case Rejected report:
                 // Nodes before 0.6.0 ignore reports.
-                _client.Tell(new ClusterClient.Send(Gateway, report, localAffinity: true), _receipts);
+                _client.Tell(new ClusterClient.Send(Gateway, report, localAffinity: true), Self);
                 break;
             case CheckpointRequest request:
                 _client.Tell(new ClusterClient.Send(Checkpoints, request, localAffinity: true), Sender);
@@ -102,6 +104,18 @@ internal sealed class EventSenderActor : UntypedActor
         }
     }
 
+    private void AddToBatch(PendingReceipt call)
+    {
+        var receiver = _receivers.ForBatch(call);
+        if (!ReferenceEquals(receiver, _batchReceiver))
+        {
+            _batcher.Send();
+            _batchReceiver = receiver;
+        }
+
+        _batcher.Add(call.Event, Self);
+    }
+
     private void ReplaceSilentClient()
     {
         var timeout = _hasCancellation ? SilenceTimeoutAfterCancellation : SilenceTimeout;
@@ -122,15 +136,15 @@ internal sealed class EventSenderActor : UntypedActor
         return client;
     }
 
-    private void Send(IReadOnlyList<RenderedEvent> events) =>
+    private void Send(IReadOnlyList<RenderedEvent> events, IActorRef receiver) =>
         _client.Tell(
             new ClusterClient.Send(Gateway, events is [var only] ? only : new EventBatch(events), localAffinity: true),
-            _receipts);
+            receiver);
 
     /// <summary>
     /// A retried event. Retries are never batched, so an older node that cannot read batches causes only one retry.
     /// </summary>
-    internal sealed record Retry(RenderedEvent Event) : INoSerializationVerificationNeeded;
+    internal sealed record Retry(PendingReceipt Call) : INoSerializationVerificationNeeded;
 
     /// <summary>A checkpoint request got no reply. An idle sender has no other way to notice that its nodes are gone.</summary>
     internal sealed record Unanswered : INoSerializationVerificationNeeded

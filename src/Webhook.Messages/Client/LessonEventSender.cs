@@ -8,9 +8,8 @@ namespace Webhook.Messages;
 /// exponential backoff until a receipt arrives. Retries are safe because the event id is an idempotency key.
 /// </summary>
 /// <remarks>
-/// This class is thread-safe. Concurrent calls with the same event id run one at a time. If a call was cancelled or retried, its
-/// receipt can arrive late and be returned to the next call with that id. Concurrent events of one subscription can be reordered
-/// while its shard moves; if order matters, await each receipt before sending the next event.
+/// This class is thread-safe. Concurrent calls with the same event id run one at a time. Concurrent events of one subscription
+/// can be reordered while its shard moves; if order matters, await each receipt before sending the next event.
 /// </remarks>
 public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, IAsyncDisposable, IDisposable
 {

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 
 namespace Webhook.Messages;
 
-/// <summary>Tracks the events that await a receipt, and matches receipts to them by subscription id and event id.</summary>
+/// <summary>Tracks the events that await a receipt, and matches receipts to them by their ids and their receiver.</summary>
 internal sealed class PendingReceipts : IDisposable
 {
     /// <summary>A silence that lasts this many times the shortest wait is an outage.</summary>
@@ -40,6 +41,9 @@ internal sealed class PendingReceipts : IDisposable
     public bool HasTimedOut => _hasTimedOut;
 
     public bool HasEverReceived => _hasEverReceived;
+
+    /// <summary>The actors at which receipts are still expected.</summary>
+    public IEnumerable<IActorRef> Receivers => _pending.Select(entry => entry.Value.Receiver).OfType<IActorRef>();
 
     /// <summary>Returns whether a receipt has arrived since the previous call.</summary>
     public bool TakeReceivedFlag() => Interlocked.Exchange(ref _hasReceived, 0) != 0;
@@ -86,10 +90,11 @@ internal sealed class PendingReceipts : IDisposable
         Volatile.Write(ref _hasReceived, 1);
     }
 
-    /// <summary>Passes a receipt to the event with its ids, if that event is still pending.</summary>
-    public void Set(Receipt receipt)
+    /// <summary>Passes a receipt to its call, if that is still pending. A later call has another receiver.</summary>
+    public void Set(Receipt receipt, IActorRef receiver)
     {
-        if (_pending.TryGetValue((receipt.SubscriptionId, receipt.EventId), out var pending))
+        if (_pending.TryGetValue((receipt.SubscriptionId, receipt.EventId), out var pending)
+            && receiver.Equals(pending.Receiver))
         {
             pending.Set(receipt);
         }
@@ -137,7 +142,8 @@ internal sealed class PendingReceipts : IDisposable
 }
 
 /// <summary>One event's wait for its receipt. Dispose it to unregister the event.</summary>
-internal sealed class PendingReceipt(PendingReceipts all, RenderedEvent rendered) : IDisposable
+internal sealed class PendingReceipt(PendingReceipts all, RenderedEvent rendered)
+    : IDisposable, INoSerializationVerificationNeeded
 {
     private volatile TaskCompletionSource<Receipt?> _receipt = NewSource();
     private long _dueAt = long.MaxValue;
@@ -158,6 +164,9 @@ internal sealed class PendingReceipt(PendingReceipts all, RenderedEvent rendered
 
     /// <summary>Whether the event is in a <see cref="RequestQueue"/>, whose lock guards this property.</summary>
     public bool IsQueued { get; set; }
+
+    /// <summary>Set by <see cref="ReceiptReceivers"/> before the event leaves by remoting; null over HTTP.</summary>
+    public IActorRef? Receiver { get; set; }
 
     public bool HasReceipt => _receipt.Task is { IsCompletedSuccessfully: true, Result: not null };
 

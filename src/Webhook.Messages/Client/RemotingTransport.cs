@@ -35,7 +35,7 @@ internal sealed class RemotingTransport : ISenderTransport
     }
 
     public void Send(PendingReceipt pending, bool isRetry) =>
-        _events.Tell(isRetry ? new EventSenderActor.Retry(pending.Event) : pending.Event);
+        _events.Tell(isRetry ? new EventSenderActor.Retry(pending) : pending);
 
     public void Report(Rejected report) => _events.Tell(report);
 
@@ -110,10 +110,9 @@ internal sealed class RemotingTransport : ISenderTransport
         var settings = ClusterClientSettings.Create(system);
         Func<IEnumerable<ActorPath>, Props> createClient = known =>
             ClusterClient.Props(settings.WithInitialContacts([.. _contacts, .. known]));
-        var receiver = system.ActorOf(Props.Create(() => new Receiver(_receipts)), "receipts");
         _events = system.ActorOf(
             Props.Create(() =>
-                new EventSenderActor(createClient, _knownNodes, receiver, () => _receipts.Silence, TimeProvider.System)),
+                new EventSenderActor(createClient, _knownNodes, _receipts, () => _receipts.Silence, TimeProvider.System)),
             "events");
         return quarantine.Task;
     }
@@ -170,34 +169,6 @@ internal sealed class RemotingTransport : ISenderTransport
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return $"{address} is unreachable: the connection timed out after {ConnectTimeout.TotalSeconds} s.";
-        }
-    }
-
-    /// <summary>
-    /// Receives all receipts, because the cluster's receptionist keeps an actor for each reply address. A reply address per event
-    /// would cost more than the delivery itself.
-    /// </summary>
-    private sealed class Receiver(PendingReceipts receipts) : UntypedActor
-    {
-        protected override void OnReceive(object message)
-        {
-            receipts.NoteReceipt();
-            switch (message)
-            {
-                case ReceiptBatch batch:
-                    foreach (var one in batch.Receipts)
-                    {
-                        receipts.Set(one);
-                    }
-
-                    break;
-                case Receipt receipt:
-                    receipts.Set(receipt);
-                    break;
-                default:
-                    Unhandled(message);
-                    break;
-            }
         }
     }
 

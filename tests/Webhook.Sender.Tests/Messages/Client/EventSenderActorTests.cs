@@ -11,6 +11,7 @@ namespace Webhook.Tests.Messages;
 public sealed class EventSenderActorTests : TestKit
 {
     private readonly FakeTimeProvider _clock = new();
+    private readonly PendingReceipts _receipts = new(TimeSpan.FromSeconds(1));
     private readonly TestProbe _clients;
     private readonly IActorRef _actor;
     private TimeSpan _silence;
@@ -25,7 +26,8 @@ public sealed class EventSenderActorTests : TestKit
             _beganWith = [.. learnt];
             return Props.Create(() => new Client(_clients));
         };
-        _actor = Sys.ActorOf(Props.Create(() => new EventSenderActor(createClient, new HashSet<ActorPath>(), TestActor, () => _silence, _clock)));
+        _actor = Sys.ActorOf(Props.Create(() =>
+            new EventSenderActor(createClient, new HashSet<ActorPath>(), _receipts, () => _silence, _clock)));
         _clients.ExpectMsg<SubscribeContactPoints>();
     }
 
@@ -103,7 +105,7 @@ public sealed class EventSenderActorTests : TestKit
     {
         var first = Retry();
         Pass(10 * EventSenderActor.SilenceTimeout);
-        _actor.Tell(new RenderedEvent("customer-1", "event-2", "{}"u8.ToArray()));
+        _actor.Tell(Call("event-2"));
         _clients.ExpectMsg<ClusterClient.Send>();
         Assert.Equal(first, _clients.Sender);
     }
@@ -111,20 +113,28 @@ public sealed class EventSenderActorTests : TestKit
     [Fact]
     public void Retry_does_not_overtake_events_that_are_waiting_for_their_batch()
     {
-        var second = new RenderedEvent("customer-1", "event-2", "{}"u8.ToArray());
+        var second = Call("event-2");
         var actor = (IInternalActorRef)_actor;
 
         // The retry arrives before the batch's Flush, as in a busy process.
         actor.Suspend();
-        actor.Tell(second with { EventId = "event-1" });
+        actor.Tell(Call("event-1"));
         actor.Tell(second);
         actor.Tell(new EventSenderActor.Retry(second));
         actor.Resume();
 
         var batch = Assert.IsType<EventBatch>(_clients.ExpectMsg<ClusterClient.Send>().Message);
         Assert.Equal(["event-1", "event-2"], batch.Events.Select(e => e.EventId));
-        Assert.Same(second, _clients.ExpectMsg<ClusterClient.Send>().Message);
+        Assert.Same(second.Event, _clients.ExpectMsg<ClusterClient.Send>().Message);
     }
+
+    protected override void AfterAll()
+    {
+        _receipts.Dispose();
+        base.AfterAll();
+    }
+
+    private PendingReceipt Call(string eventId) => new(_receipts, new RenderedEvent("customer-1", eventId, "{}"u8.ToArray()));
 
     private void Pass(TimeSpan time)
     {
@@ -135,7 +145,7 @@ public sealed class EventSenderActorTests : TestKit
     /// <summary>Retries an event, and returns the client that sent it.</summary>
     private IActorRef Retry()
     {
-        _actor.Tell(new EventSenderActor.Retry(new RenderedEvent("customer-1", "event-1", "{}"u8.ToArray())));
+        _actor.Tell(new EventSenderActor.Retry(Call("event-1")));
         _clients.FishForMessage<ClusterClient.Send>(_ => true);
         return _clients.Sender;
     }

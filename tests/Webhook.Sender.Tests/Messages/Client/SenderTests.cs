@@ -196,8 +196,7 @@ public abstract class SenderTests(SenderTransport transport)
                 return new Rejected(e.SubscriptionId, e.EventId, RejectReason.Conflict, null, "Another payload.");
             }
 
-            // Remoting matches receipts by id, so the second call could get the receipt for a retry of the first.
-            return _arrived.Count == 1 ? new Accepted(e.SubscriptionId, e.EventId) : null;
+            return _arrived.Count == 1 ? new Accepted(e.SubscriptionId, e.EventId) : new Duplicate(e.SubscriptionId, e.EventId);
         });
         await using var sender = Connect(node.Port);
         var receipts = await Task.WhenAll(

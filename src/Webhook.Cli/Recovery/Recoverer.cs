@@ -93,16 +93,12 @@ internal sealed class Recoverer(
     /// <summary>This export's audit entry also tells later runs when the recovery began.</summary>
     private async Task<Dictionary<string, RestoredSubscription>> ReadSubscriptionsAsync()
     {
-        var rows = new List<JsonObject>();
-        for (string? after = ""; after is not null;)
-        {
-            var page = await throttle.SendAsync(() => api.PostAsync($"/v1/export/secrets{QueryString.Create("after", after)}"));
-            RequireAnswers(page, "read");
-            rows.AddRange(page.GetProperty("subscriptions").Deserialize<JsonObject[]>()!);
-            after = page.GetProperty("next").GetString();
-        }
-
-        return rows.Select(row => new RestoredSubscription(row, changeTimes.GetValueOrDefault($"{row["id"]}")))
+        var export = new ExportReader(
+            throttle, after => api.PostAsync($"/v1/export/secrets{QueryString.Create("after", after)}"));
+        await export.ReadAsync();
+        RequireAnswers(export.Unanswered, "read");
+        return export.Subscriptions.Select(row => row.Deserialize<JsonObject>()!)
+            .Select(row => new RestoredSubscription(row, changeTimes.GetValueOrDefault($"{row["id"]}")))
             .ToDictionary(subscription => subscription.Id);
     }
 
@@ -211,11 +207,11 @@ internal sealed class Recoverer(
         }
     }
 
-    internal static void RequireAnswers(JsonElement page, string action)
+    internal static void RequireAnswers(IReadOnlyList<string> unanswered, string action)
     {
-        if (page.GetProperty("unanswered").EnumerateArray().ToList() is { Count: > 0 } ids)
+        if (unanswered.Count > 0)
         {
-            throw new RecoveryException($"Failed to {action} these subscriptions in time: {string.Join(", ", ids)}.");
+            throw new RecoveryException($"Failed to {action} these subscriptions in time: {string.Join(", ", unanswered)}.");
         }
     }
 }

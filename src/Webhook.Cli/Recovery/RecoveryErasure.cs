@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Webhook.Cli.Transfer;
 using Webhook.Domain;
 
@@ -47,7 +48,7 @@ internal sealed class RecoveryErasure(
         {
             var page = await throttle.SendAsync(
                 () => api.PostAsync("/v1/erasures", new { learner.Email, learner.Id, subscription, after }));
-            Recoverer.RequireAnswers(page, "erase a learner in");
+            Recoverer.RequireAnswers(page.GetProperty("unanswered").Deserialize<string[]>()!, "erase a learner in");
             erased += page.GetProperty("events").GetArrayLength();
             after = page.GetProperty("next").GetString();
             if (after is null)

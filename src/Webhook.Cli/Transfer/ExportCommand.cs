@@ -44,18 +44,9 @@ internal static class ExportCommand
 
         // Write nothing before the last page, so that an interrupted export cannot pass for a complete one.
         var startedAt = DateTimeOffset.UtcNow;
-        DateTimeOffset? nodeTime = null;
-        var subscriptions = new List<JsonElement>();
-        var missing = new List<string>();
-        for (string? after = ""; after is not null;)
-        {
-            var page = await throttle.SendAsync(() => ReadPageAsync(api, after, withSecrets));
-            var hasTime = page.TryGetProperty(ImportFile.TimeField, out var readAt);
-            nodeTime ??= hasTime && after.Length == 0 ? readAt.GetDateTimeOffset() : null;
-            subscriptions.AddRange(page.GetProperty("subscriptions").EnumerateArray());
-            missing.AddRange(page.GetProperty("unanswered").EnumerateArray().Select(id => $"{id}: No response."));
-            after = page.GetProperty("next").GetString();
-        }
+        var export = new ExportReader(throttle, after => ReadPageAsync(api, after, withSecrets));
+        await export.ReadAsync();
+        var subscriptions = export.Subscriptions;
 
         // Spreadsheets need the byte order mark to detect UTF-8.
         await using (var output = new StreamWriter(to, new UTF8Encoding(!isJson), leaveOpen: true))
@@ -65,8 +56,8 @@ internal static class ExportCommand
                 // One subscription per line, so that errors name a line and people can remove one.
                 var lines = subscriptions.Select(subscription => $"\n{ToAscii(WithRemovals(subscription))}");
                 // A recovery needs the time. Other exports omit it, so that they can be compared.
-                var time = withSecrets ? $"\"{ImportFile.TimeField}\":\"{nodeTime ?? startedAt:O}\"," : "";
-                var clock = nodeTime is null ? "" : $"\"{ImportFile.NodeTimeField}\":true,";
+                var time = withSecrets ? $"\"{ImportFile.TimeField}\":\"{export.NodeTime ?? startedAt:O}\"," : "";
+                var clock = export.NodeTime is null ? "" : $"\"{ImportFile.NodeTimeField}\":true,";
                 await output.WriteAsync($"{{{time}{clock}\"subscriptions\":[{string.Join(',', lines)}\n]}}\n");
             }
             else
@@ -75,6 +66,7 @@ internal static class ExportCommand
             }
         }
 
+        var missing = export.Unanswered.Select(id => $"{id}: No response.").ToList();
         missing.AddRange(
             from subscription in withSecrets ? subscriptions : []
             from secret in subscription.GetProperty(ImportSecrets.Field).EnumerateObject()

@@ -53,10 +53,12 @@ internal sealed class RequestThrottle(TextWriter progress, TimeProvider clock) :
                     SlowDown();
                 }
 
-                await Task.Delay(RetryDelay, clock);
+                await WaitBeforeRetryAsync();
             }
         }
     }
+
+    public Task WaitBeforeRetryAsync() => Task.Delay(RetryDelay, clock);
 
     /// <summary>By default, nginx applies its rate limit with a 503.</summary>
     private static bool IsRateLimit(ApiException e) =>

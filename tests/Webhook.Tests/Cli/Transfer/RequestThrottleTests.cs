@@ -74,22 +74,4 @@ public sealed class RequestThrottleTests : IDisposable
 
     private static ApiException Error(HttpStatusCode status, TimeSpan? retryAfter = null) =>
         new($"{status}", isTemporary: true) { Status = status, RetryAfter = retryAfter };
-
-    /// <summary>Skips every wait by advancing the time.</summary>
-    private sealed class SkippingClock : TimeProvider
-    {
-        private long _ticks;
-
-        public TimeSpan Elapsed => TimeSpan.FromTicks(GetTimestamp());
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Interlocked.Read(ref _ticks);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            Interlocked.Add(ref _ticks, dueTime.Ticks);
-            return base.CreateTimer(callback, state, TimeSpan.Zero, period);
-        }
-    }
 }

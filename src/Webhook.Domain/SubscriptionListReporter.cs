@@ -7,7 +7,8 @@ namespace Webhook.Domain;
 /// the last delivery and the filter's results can change with every event, so they are written only after they have been stale
 /// for five seconds. The last delivery counts as stale once it is off by a minute.
 /// </summary>
-internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfter, ISubscriptionEffects effects)
+internal sealed class SubscriptionListReporter(
+    string id, TimeSpan passivateAfter, MemoryBudget.Share memory, ISubscriptionEffects effects)
 {
     /// <summary>The maximum length of a text column that all supported databases accept.</summary>
     private const int MaxTextLength = 250;
@@ -105,7 +106,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
             fields.Phase.ToString(),
             undelivered,
             durable.Held.Parked.Count,
-            SubscriptionViews.NextDueAt(durable),
+            SubscriptionViews.NextDueAt(durable, memory.Turn),
             fields.Generation,
             durable.Sequence)
         {
@@ -179,14 +180,14 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
                 ?? "Some events were not delivered. See their attempts for details."
             : null;
 
-    private static RowFields GetFields(SubscriptionState durable, DateTimeOffset now)
+    private RowFields GetFields(SubscriptionState durable, DateTimeOffset now)
     {
         var phase = SubscriptionViews.PhaseOf(durable, 0, now);
         return new RowFields(
             phase == Phase.Delivering ? Phase.Idle : phase,
             durable.Held.Parked.Count,
             durable.Settings!.CallbackUrl,
-            SubscriptionViews.NextDueAt(durable)?.UtcTicks ?? 0,
+            SubscriptionViews.NextDueAt(durable, memory.Turn)?.UtcTicks ?? 0,
             durable.Generation,
             durable.FailingSince?.UtcTicks ?? 0,
             durable.Settings.ContactEmail is not null,

@@ -19,7 +19,8 @@ public static class SubscriptionViews
 
     /// <summary>Replies to a query from the durable state.</summary>
     public static ISubscriptionReply Query(
-        SubscriptionQuery query, DeliveryPolicy policy, SubscriptionState durable, string node, int attempts, DateTimeOffset now)
+        SubscriptionQuery query, DeliveryPolicy policy, SubscriptionState durable, string node, int attempts, DateTimeOffset now,
+        MemoryBudget.Turn? turn = null)
     {
         if (ActionRules.IfMissing(durable)?.Reply is CommandReply.Direct { Message: CommandRejected missing })
         {
@@ -28,7 +29,7 @@ public static class SubscriptionViews
 
         return query switch
         {
-            GetSubscription q => View(policy, durable, q.SubscriptionId, node, attempts, now),
+            GetSubscription q => View(policy, durable, q.SubscriptionId, node, attempts, now, turn),
             GetSettings => new StoredSettings(durable.Settings!, PhaseOf(durable, attempts, now)),
             GetHeldEvents q => Page(durable, q),
             GetEvent q => Find(durable, q, now),
@@ -136,11 +137,13 @@ public static class SubscriptionViews
 
     /// <summary>Builds the view of a subscription, which must have been created.</summary>
     public static SubscriptionView View(
-        DeliveryPolicy policy, SubscriptionState state, string id, string node, int attempts, DateTimeOffset now)
+        DeliveryPolicy policy, SubscriptionState state, string id, string node, int attempts, DateTimeOffset now,
+        MemoryBudget.Turn? turn = null)
     {
         var settings = state.Settings!;
         var phase = PhaseOf(state, attempts, now);
         var oldest = state.Held.OldestQueuedAt;
+        var dueAt = NextDueAt(state, turn);
         return new SubscriptionView(
             id,
             state.Generation,
@@ -152,7 +155,7 @@ public static class SubscriptionViews
             state.Held.Queued.Count,
             state.Held.Parked.Count,
             state.Delivered,
-            NextDueAt(state),
+            dueAt,
             ToRetryView(policy, state),
             node)
         {
@@ -174,7 +177,7 @@ public static class SubscriptionViews
             ParkedReason = ReasonFor(state, state.Held.LastParked),
             LastDeliveredAt = state.DeliveredAt,
             OldestQueuedAt = oldest,
-            Behind = BacklogRule.At(now, policy.Interval, policy.Retries).IsBehind(phase, oldest, state.FailingSince),
+            Behind = BacklogRule.At(now, policy.Interval, policy.Retries).IsBehind(phase, oldest, state.FailingSince, dueAt),
             Full = state.IsActive && AcceptanceRules.IsFull(policy, state.Held, Limits.PayloadBytes),
         };
     }
@@ -201,6 +204,18 @@ public static class SubscriptionViews
     {
         Number = held.Number,
     };
+
+    /// <summary>Without a scheduled retry, a backlog that is waiting for its turn has been due since it asked for it.</summary>
+    public static DateTimeOffset? NextDueAt(SubscriptionState state, MemoryBudget.Turn? turn)
+    {
+        var scheduled = NextDueAt(state);
+        if (turn is null || state.IsStopped || state.Retry is not null)
+        {
+            return scheduled;
+        }
+
+        return turn.RequestedAt;
+    }
 
     /// <summary>When the next retry or deferred event is due; null if nothing is scheduled.</summary>
     public static DateTimeOffset? NextDueAt(SubscriptionState state)

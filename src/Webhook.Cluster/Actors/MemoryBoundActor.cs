@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Actors;
 /// <summary>
 /// A persistent actor that delays its recovery until the <see cref="MemoryBudget"/> admits it, and that can be evicted: it drops
 /// its state until the next retry is due. The shard does not notice an eviction, and no request is lost. An evicted actor keeps
-/// only its <see cref="EvictedState"/> and the size of its backlog.
+/// only its <see cref="EvictedState"/>, the size of its backlog, and its place in line among large backlogs.
 /// </summary>
 public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersistentActor
 {
@@ -22,6 +22,9 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
     /// <summary>The size of the backlog; null unless the previous instance has reported it.</summary>
     private long? _backlogBytes;
+
+    /// <summary>The scheduler's clock, which is virtual in tests.</summary>
+    protected static DateTimeOffset Now => Context.System.Scheduler.Now.ToUniversalTime();
 
     /// <summary>Identifies this instance in an <see cref="InstanceMessage"/>.</summary>
     protected long Instance { get; } = Interlocked.Increment(ref _lastInstance);
@@ -50,6 +53,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
             case Eviction eviction:
                 Evicted = eviction.State;
                 _backlogBytes = eviction.BacklogBytes;
+                memory.Turn = eviction.Turn;
                 _timer = Context.System.Scheduler.ScheduleTellOnceCancelable(
                     eviction.Duration, Self, new WakeUp(Instance), Self);
                 break;
@@ -61,6 +65,23 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
                 RequestFirstRecovery();
                 break;
         }
+    }
+
+    public sealed override void AroundPreRestart(Exception cause, object message)
+    {
+        if (cause is not Eviction)
+        {
+            memory.LeaveLine();
+        }
+
+        base.AroundPreRestart(cause, message);
+    }
+
+    /// <summary>Unlike <see cref="PostStop"/>, this does not run for an eviction.</summary>
+    public sealed override void AroundPostStop()
+    {
+        memory.LeaveLine();
+        base.AroundPostStop();
     }
 
     protected override bool AroundReceive(Receive receive, object message)
@@ -84,6 +105,9 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
             case WakeUp:
                 Evicted = Evicted! with { IsDue = true };
                 RequestRecoveryForRetry();
+                break;
+            case TurnGranted:
+                RequestRecovery(RecoveryPriority.Background);
                 break;
             case AcceptEvent accept when !memory.MayGrowBacklog(accept, _backlogBytes ?? 0) || !memory.MayGrowWindow(accept):
                 RejectTemporarily(accept, Sender);
@@ -112,11 +136,18 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
     protected void Transition(LifecycleTrigger trigger) => Lifecycle = Lifecycle.After(trigger);
 
     /// <summary>Drops the state. The actor recovers after <paramref name="duration"/>, or earlier for a request.</summary>
-    protected void EvictFor(TimeSpan duration, EvictedState state) => Restart(new Eviction(memory.Bytes, duration, state));
+    protected void EvictFor(TimeSpan duration, EvictedState state) =>
+        Restart(new Eviction(memory.Bytes, memory.Turn, duration, state));
+
+    protected void WaitForTurn(long backlogBytes)
+    {
+        var self = Self;
+        memory.WaitForTurn(backlogBytes, Now, () => self.Tell(TurnGranted.Instance, self));
+    }
 
     /// <summary>
     /// Drops a state that has just been recovered, if its backlog turns out to be too large. The actor then waits for room like
-    /// any other large backlog. Otherwise, taking over full queues would push a node to its hard limit.
+    /// any other large backlog. That frees memory sooner than an eviction, when a node takes over many full queues.
     /// </summary>
     protected bool TryPostpone(EventQueue held)
     {
@@ -156,9 +187,13 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
     private void RequestRecoveryForRetry()
     {
-        if (memory.TryReserveForRetry(CreateAdmissionCallback(), _backlogBytes!.Value))
+        if (memory.NeedsTurn(_backlogBytes!.Value))
         {
-            StartRecovery();
+            WaitForTurn(_backlogBytes.Value);
+        }
+        else
+        {
+            RequestRecovery(RecoveryPriority.Background);
         }
     }
 
@@ -183,9 +218,11 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
         public long BacklogBytes => backlogBytes;
     }
 
-    private sealed class Eviction(long backlogBytes, TimeSpan duration, EvictedState state) : Exception
+    private sealed class Eviction(long backlogBytes, MemoryBudget.Turn? turn, TimeSpan duration, EvictedState state) : Exception
     {
         public long BacklogBytes => backlogBytes;
+
+        public MemoryBudget.Turn? Turn => turn;
 
         public TimeSpan Duration => duration;
 

@@ -122,7 +122,8 @@ public sealed record SubscriptionView(
     public DateTimeOffset? OldestQueuedAt { get; init; }
 
     /// <summary>
-    /// True if the endpoint is working, but an event has been queued for longer than all retries take. Omitted otherwise.
+    /// True if an event has been queued for longer than all retries take, and the endpoint is working or the next attempt is
+    /// overdue. Omitted otherwise.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Behind { get; init; }

@@ -8,7 +8,7 @@ public sealed partial class MemoryBudget
     /// <param name="budget">The node's budget.</param>
     /// <param name="isRetained">Whether the state belongs to an actor that has stopped.</param>
     /// <param name="isExempt">Whether the subscription loads and accepts events however full the node is.</param>
-    public sealed class Share(MemoryBudget budget, bool isRetained = false, bool isExempt = false)
+    public sealed partial class Share(MemoryBudget budget, bool isRetained = false, bool isExempt = false)
     {
         internal static readonly Comparer<Share> BySize =
             Comparer<Share>.Create(static (a, b) => (a.Bytes, a._id).CompareTo((b.Bytes, b._id)));
@@ -41,6 +41,10 @@ public sealed partial class MemoryBudget
         /// <summary>Whether an eviction has been requested, and neither carried out nor declined.</summary>
         private bool _isLeaving;
 
+        /// <summary>Whether the backlog was loaded without room, and so does not count as staying.</summary>
+        private bool _isTransient;
+
+        private long _stayingBytes;
         private long _windowBytes;
 
         /// <summary>In UTC ticks; 0 if the subscription has written nothing since it recovered.</summary>
@@ -70,15 +74,6 @@ public sealed partial class MemoryBudget
         /// <summary>Whether the window may be loaded or grow for this event.</summary>
         public bool MayGrowWindow(AcceptEvent accept) => !budget.AreWindowsUsedUp || FreesMemory(accept);
 
-        /// <summary>Whether a backlog of this size must wait for room before it is delivered.</summary>
-        public bool MustWaitForRoom(long backlogBytes)
-        {
-            lock (budget._lock)
-            {
-                return !isExempt && budget.IsLarge(backlogBytes) && !budget.HasRoomForOne(budget._largeBacklogs);
-            }
-        }
-
         /// <summary>
         /// Reserves memory for a recovery, or queues the recovery until memory is available. A repeated call can raise the
         /// priority of a queued recovery.
@@ -98,16 +93,6 @@ public sealed partial class MemoryBudget
                     _ => _queue ?? budget._background,
                 };
                 return TryReserveIn(queue, onAdmitted, backlogBytes);
-            }
-        }
-
-        /// <summary>Like <see cref="TryReserve"/> in the background, but a large backlog needs more room.</summary>
-        public bool TryReserveForRetry(Action onAdmitted, long backlogBytes)
-        {
-            lock (budget._lock)
-            {
-                var queue = budget.IsLargeOnceScarce(backlogBytes) ? budget._largeBacklogs : budget._background;
-                return TryReserveIn(_queue ?? queue, onAdmitted, backlogBytes);
             }
         }
 
@@ -183,7 +168,9 @@ public sealed partial class MemoryBudget
                 EndRecovery();
 
                 // The totals are read without the lock, so each changes in one step.
+                var stayingBytes = _isTransient ? 0 : bytes;
                 budget._held += bytes - Bytes;
+                budget._staying += stayingBytes - _stayingBytes;
                 budget._windows += windowBytes - _windowBytes;
                 if (isRetained)
                 {
@@ -193,9 +180,11 @@ public sealed partial class MemoryBudget
 
                 Unregister();
                 Bytes = bytes;
+                _stayingBytes = stayingBytes;
                 _windowBytes = windowBytes;
                 Register();
                 budget.AdmitWaiting();
+                budget.GrantTurns();
                 budget.RequestEvictions();
             }
         }

@@ -7,7 +7,7 @@ namespace Webhook.Domain;
 /// <remarks>
 /// Once half of the events' budget is used, subscriptions with a large backlog reject new events, and are evicted while they have
 /// nothing due. When windows exceed their budget, any subscription with nothing due may be evicted. Recoveries wait for
-/// room in both budgets.
+/// room in both budgets, and large backlogs take turns to send.
 /// </remarks>
 /// <param name="limit">The hard limit for queued events, in bytes.</param>
 /// <param name="windowBudget">The budget for deduplication windows, in bytes. Their hard limit is 150 % of it.</param>
@@ -50,12 +50,9 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     private readonly Lock _lock = new();
 
-    private readonly RecoveryQueue _urgent = new(limit, WindowHardLimit);
-    private readonly RecoveryQueue _jobs = new(limit, WindowBackgroundLimit);
-    private readonly RecoveryQueue _background = new(limit, WindowBackgroundLimit);
-
-    /// <summary>Retries of large backlogs leave a quarter of the events' budget, or they would reach the hard limit.</summary>
-    private readonly RecoveryQueue _largeBacklogs = new(limit - (limit / 4), WindowBackgroundLimit);
+    private readonly RecoveryQueue _urgent = new(WindowHardLimit);
+    private readonly RecoveryQueue _jobs = new(WindowBackgroundLimit);
+    private readonly RecoveryQueue _background = new(WindowBackgroundLimit);
 
     /// <summary>Subscriptions that have events in memory but no attempt due.</summary>
     private readonly SortedSet<Share> _evictableBySize = new(Share.BySize);
@@ -65,6 +62,12 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     private long _held;
     private long _windows;
+
+    /// <summary>
+    /// <see cref="_held"/> without the backlogs that were loaded without room. Those leave as soon as they have replied, so they
+    /// delay recoveries, but cause no other subscription's event to be rejected at the hard limit.
+    /// </summary>
+    private long _staying;
 
     /// <summary>The part of <see cref="_held"/> that stopped actors have left for their next incarnations.</summary>
     private long _retained;
@@ -86,7 +89,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     public bool IsScarce => Used >= 0.5;
 
     /// <summary>Whether the hard limit is reached, at which every new event is rejected.</summary>
-    public bool IsUsedUp => Used >= 1;
+    public bool IsUsedUp => Volatile.Read(ref _staying) >= limit;
 
     /// <summary>The fraction of the windows' budget in use. Work that is due can take it above 1.</summary>
     public double WindowsUsed => ShareOfWindowBudget(Volatile.Read(ref _windows));
@@ -108,12 +111,19 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     private bool IsLarge(long backlogBytes) => IsScarce && IsLargeOnceScarce(backlogBytes);
 
     private bool IsLargeOnceScarce(long backlogBytes) =>
-        backlogBytes > Math.Clamp(limit - Volatile.Read(ref _held), 0, limit / 2) / FreeBudgetDivisor;
+        backlogBytes > Math.Clamp(limit - Volatile.Read(ref _staying), 0, limit / 2) / FreeBudgetDivisor;
+
+    /// <summary>
+    /// Whether a large backlog may start sending, which keeps it in memory until it is empty. That needs a free quarter of the
+    /// budget. On a small heap, a full queue would take all of that, so it needs twice its size, or half of the budget.
+    /// </summary>
+    private bool HasRoomToSend(long backlogBytes) =>
+        limit - (_staying - _retained + _granted) > Math.Clamp(2 * backlogBytes, limit / 4, limit / 2);
 
     private double ShareOfWindowBudget(long bytes) => (double)bytes / windowBudget;
 
     private bool IsBelowLimits(RecoveryQueue queue, long held, long windows) =>
-        held < queue.HeldLimit && ShareOfWindowBudget(windows) < queue.WindowLimit;
+        held < limit && ShareOfWindowBudget(windows) < queue.WindowLimit;
 
     /// <summary>Ignores retained states, because only a recovery or a resend releases them.</summary>
     private bool HasRoomForOne(RecoveryQueue queue) => IsBelowLimits(queue, _held - _retained, _windows - _retainedWindows);
@@ -124,7 +134,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     private void AdmitWaiting()
     {
-        foreach (var queue in (ReadOnlySpan<RecoveryQueue>)[_urgent, _jobs, _background, _largeBacklogs])
+        foreach (var queue in (ReadOnlySpan<RecoveryQueue>)[_urgent, _jobs, _background])
         {
             while (queue.Waiting.First is { } next && HasRoom(queue))
             {
@@ -151,12 +161,9 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     }
 
     /// <summary>Recoveries that stop at the same limits.</summary>
-    /// <param name="heldLimit">For queued events, in bytes.</param>
     /// <param name="windowLimit">For windows, as a fraction of their budget.</param>
-    private sealed class RecoveryQueue(long heldLimit, double windowLimit)
+    private sealed class RecoveryQueue(double windowLimit)
     {
-        public long HeldLimit => heldLimit;
-
         public double WindowLimit => windowLimit;
 
         public LinkedList<Share> Waiting { get; } = [];

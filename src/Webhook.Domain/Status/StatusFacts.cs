@@ -11,6 +11,8 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
 
     public DateTimeOffset? OldestQueuedAt { get; init; }
 
+    public DateTimeOffset? DueAt { get; init; }
+
     public int Deferred { get; init; }
 
     public bool IsFull { get; init; }
@@ -28,6 +30,7 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
     {
         IsEndpointWorking = view.Retry?.LastError is null,
         OldestQueuedAt = view.OldestQueuedAt,
+        DueAt = view.NextDueAt,
         Deferred = view.Deferred,
         IsFull = view.Full,
         Rejected = view.Rejected,
@@ -41,6 +44,7 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
         {
             IsEndpointWorking = row.Facts?.IsEndpointWorking ?? false,
             OldestQueuedAt = row.OldestQueuedAt,
+            DueAt = row.DueAt,
             Deferred = row.Facts?.Deferred ?? 0,
             IsFull = AcceptanceRules.IsFull(
                 policy, row.Undelivered + row.Parked, (row.Facts?.HeldBytes ?? 0) + Limits.PayloadBytes),

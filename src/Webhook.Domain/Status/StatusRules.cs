@@ -128,7 +128,7 @@ public static class StatusRules
 
     private static SubscriptionProblem? Backlog(StatusFacts facts, DeliveryPolicy policy, DateTimeOffset now) =>
         facts.OldestQueuedAt is { } oldest
-        && BacklogRule.At(now, policy.Interval, policy.Retries).IsBehind(facts.Phase, oldest, facts.FailingSince)
+        && BacklogRule.At(now, policy.Interval, policy.Retries).IsBehind(facts.Phase, oldest, facts.FailingSince, facts.DueAt)
             ? new(ProblemKind.Behind, $"Delivery is {TimeText.Format(now - oldest)} behind.")
             {
                 Count = facts.Queued,

@@ -96,7 +96,7 @@ public sealed class MemoryTests : ActorSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_large_backlog_that_is_taken_over_waits_for_room_unless_a_request_needs_it(bool isRequested)
+    public void A_large_backlog_that_is_taken_over_waits_for_room_even_if_a_request_loads_it(bool isRequested)
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -110,13 +110,11 @@ public sealed class MemoryTests : ActorSpec
 
         if (isRequested)
         {
-            View(actor);
-        }
-        else
-        {
-            _others.Hold(EventQueue.None, Limit / 2);
+            ExpectNoPost(actor);
+            AwaitAsleep(used: 0.75);
         }
 
+        _others.Hold(EventQueue.None, Limit / 2);
         Assert.Equal("event-1", Posts.Next().Request.WebhookId);
     }
 

@@ -20,7 +20,7 @@ internal sealed class RowConditions
     /// <summary>False once the queue is full.</summary>
     public bool IsNearlyFull { get; init; }
 
-    /// <summary>Whether events are queued for an endpoint that has failed only briefly, if at all.</summary>
+    /// <summary>Whether events are queued for an endpoint that has failed at most briefly, or is not being tried.</summary>
     public bool HasBacklog { get; init; }
 
     public bool IsBehind { get; init; }
@@ -38,7 +38,7 @@ internal sealed class RowConditions
             let bytes = hasFacts ? r.HeldBytes ?? 0 : 0
             let isFull = events >= fullAt || bytes > DeliveryPolicy.MaxBytes - Limits.PayloadBytes
             let hasBacklog = (r.Phase == nameof(Phase.Idle) || r.Phase == nameof(Phase.Waiting))
-                && r.Undelivered > 0 && (r.FailingSince == null || r.FailingSince > failingAfter)
+                && r.Undelivered > 0 && (r.FailingSince == null || r.FailingSince > failingAfter || r.DueAt < failingAfter)
             select new RowConditions
             {
                 Row = r,

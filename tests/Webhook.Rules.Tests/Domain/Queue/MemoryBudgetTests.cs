@@ -127,7 +127,7 @@ public sealed class MemoryBudgetTests
         var (busy, large, unknown) = (new MemoryBudget.Share(memory), new MemoryBudget.Share(memory), new MemoryBudget.Share(memory));
         busy.Hold(EventQueue.None, 80 * Mebibyte);
         var isAdmitted = false;
-        Assert.False(large.TryReserveForRetry(() => isAdmitted = true, backlogBytes: 10 * Mebibyte));
+        large.WaitForTurn(10 * Mebibyte, TestSubscription.Epoch, () => isAdmitted = true);
         Assert.True(unknown.TryReserve(() => { }));
         unknown.Release();
         Assert.False(isAdmitted);
@@ -208,10 +208,10 @@ public sealed class MemoryBudgetTests
         {
             var memory = new MemoryBudget(96 * Mebibyte);
             return Enumerable.Range(0, 10).Count(_ =>
-                new MemoryBudget.Share(memory).TryReserveForRetry(() => { }, backlogBytes));
+                new MemoryBudget.Share(memory).TryReserve(() => { }, RecoveryPriority.Background, backlogBytes));
         }
 
-        Assert.Equal((6, 3), (CountAdmitted(0), CountAdmitted(10 * Mebibyte)));
+        Assert.Equal((6, 4), (CountAdmitted(0), CountAdmitted(10 * Mebibyte)));
     }
 
     [Theory]

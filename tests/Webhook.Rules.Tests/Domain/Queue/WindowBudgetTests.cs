@@ -181,7 +181,7 @@ public sealed class WindowBudgetTests
         var isAdmitted = false;
         share.TryReserve(() => isAdmitted = true, RecoveryPriority.Urgent);
         share.TryReserve(() => isAdmitted = true, RecoveryPriority.Job);
-        share.TryReserveForRetry(() => isAdmitted = true, backlogBytes: 0);
+        share.TryReserve(() => isAdmitted = true, RecoveryPriority.Background);
         Fill(1.4);
         Assert.True(isAdmitted);
     }

@@ -34,17 +34,21 @@ public sealed class BacklogAndOrderTests : IDisposable
     {
         var database = await AnyDatabase.OpenAsync(provider, _folder);
         var table = new SubscriptionListTable(database);
-        await table.UpsertAsync([.. Rows, Row("emptied", Phase.Idle, 1, oldestMinutes: 999)]);
+        var resumed = Row("waits-for-memory", Phase.Idle, 900, oldestMinutes: 50);
+        SubscriptionListRow[] rows = [.. Rows, resumed with { FailingSince = Now.AddHours(-1), DueAt = Now.AddMinutes(-6) }];
+        await table.UpsertAsync([.. rows, Row("emptied", Phase.Idle, 1, oldestMinutes: 999)]);
         // compat: 0.5 empties a queue without clearing the new column.
         await database.WriteAsync(connection => connection.ExecuteAsync("UPDATE webhook_subscriptions SET undelivered = 0 WHERE id = 'emptied'"));
 
         var delivery = new DeliveryOptions();
         var rule = BacklogRule.At(Now, delivery.Interval, delivery.Retries);
         var behind = await new SubscriptionListSearch(table, null, delivery, new FakeTimeProvider(Now)).FurthestBehindAsync(10);
-        Assert.Equal(["slow", "throttled"], behind.Select(row => row.Id));
-        Assert.Equal(Rows.Where(row => rule.IsBehind(Enum.Parse<Phase>(row.Phase), row.OldestQueuedAt, row.FailingSince)), behind);
+        Assert.Equal(["slow", "throttled", "waits-for-memory"], behind.Select(row => row.Id));
+        Assert.Equal(
+            rows.Where(row => rule.IsBehind(Enum.Parse<Phase>(row.Phase), row.OldestQueuedAt, row.FailingSince, row.DueAt)),
+            behind);
         var totals = await new SubscriptionListCounter(table, delivery, new FakeTimeProvider(Now)).CountAsync();
-        Assert.Equal((2, TimeSpan.FromHours(3)), (totals.Behind, totals.BacklogAge));
+        Assert.Equal((3, TimeSpan.FromHours(3)), (totals.Behind, totals.BacklogAge));
     }
 
     [Theory]

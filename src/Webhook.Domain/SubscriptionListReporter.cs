@@ -211,7 +211,10 @@ internal sealed class SubscriptionListReporter(
 /// <param name="Phase">The subscription's phase. <c>Idle</c> also covers <c>Delivering</c>.</param>
 /// <param name="Undelivered">The number of queued events when the entry was last updated.</param>
 /// <param name="Parked">The number of parked events when the entry was last updated.</param>
-/// <param name="DueAt">When the next retry or deferred event is due, in UTC; null if nothing is scheduled.</param>
+/// <param name="DueAt">
+/// When the next retry or deferred event is due, in UTC; null if nothing is scheduled. In the past while the queue is waiting for
+/// memory.
+/// </param>
 /// <param name="Generation">The subscription's generation.</param>
 /// <param name="SequenceNumber">
 /// The record number that the entry reflects. An older entry never replaces a newer entry.

@@ -13,7 +13,10 @@ namespace Webhook.Domain.Commands;
 /// <param name="Undelivered">The number of queued events.</param>
 /// <param name="Parked">The number of parked (dead-lettered) events.</param>
 /// <param name="Delivered">The number of deliveries, including replays, since the subscription was last created empty.</param>
-/// <param name="NextDueAt">When the next retry or deferred event is due, in UTC; null if nothing is scheduled.</param>
+/// <param name="NextDueAt">
+/// When the next retry or deferred event is due, in UTC; null if nothing is scheduled. In the past while the queue is waiting for
+/// memory.
+/// </param>
 /// <param name="Retry">The retry state; null if nothing has failed.</param>
 /// <param name="Node">The remoting address (<c>host:port</c>) of the node that hosts the subscription.</param>
 public sealed record SubscriptionView(

@@ -40,7 +40,7 @@ internal sealed class SubscriptionListGauges : BackgroundService
             "Subscriptions in the cluster that have been failing for longer than the retry schedule");
         meter.CreateObservableGauge(
             "webhook.subscriptions.behind", () => Total(t => t.Behind), "{subscription}",
-            "Subscriptions in the cluster whose endpoint is working, but whose oldest queued event is late");
+            "Subscriptions in the cluster whose oldest queued event is late because of a slow endpoint or a lack of memory");
         meter.CreateObservableGauge(
             "webhook.backlog.age", () => Total(t => (long)t.BacklogAge.TotalSeconds), "s",
             "Age of the oldest event in the cluster that is queued for a working endpoint");

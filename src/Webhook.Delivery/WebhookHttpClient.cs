@@ -156,7 +156,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         catch (CryptographicException)
         {
             return NotSent(
-                Outcome.Failed, "Secret cannot be decrypted. Set the client certificate and its private key again.",
+                Outcome.Failed, $"Secret cannot be decrypted. Set the {ErrorPhrase.ClientCertificate} and its private key again.",
                 ErrorKind.UndecryptableSecret);
         }
     }

@@ -224,7 +224,7 @@ internal sealed class EndpointTls
                 "TLS handshake failed: the endpoint asked to renegotiate, "
                 + (hasCertificate
                     ? "which nodes on Windows do not support. Configure it to ask for the certificate in the first handshake."
-                    : "probably because it requires a client certificate. Add one in the settings."),
+                    : $"probably because it requires a {ErrorPhrase.ClientCertificate}. Add one in the settings."),
             AuthenticationException =>
                 "TLS handshake failed: the endpoint switched to an untrusted or invalid certificate while renegotiating. "
                 + "Configure the server to keep its certificate.",
@@ -236,20 +236,26 @@ internal sealed class EndpointTls
         "TLS handshake failed: " + AlertOf(failure) switch
         {
             // Alert numbers are defined in RFC 8446, section 6.
-            44 when hasCertificate => "the endpoint reports that the client certificate was revoked. Replace it in the settings.",
-            45 when hasCertificate => "the endpoint reports that the client certificate has expired. Replace it in the settings.",
+            44 when hasCertificate =>
+                $"the endpoint reports that the {ErrorPhrase.ClientCertificate} was revoked. "
+                + $"{ErrorPhrase.ReplaceIt} in the settings.",
+            45 when hasCertificate =>
+                $"the endpoint reports that the {ErrorPhrase.ClientCertificate} {ErrorPhrase.HasExpired}. "
+                + $"{ErrorPhrase.ReplaceIt} in the settings.",
             48 when hasCertificate =>
-                "the endpoint does not trust the CA of the client certificate. Add the CA on the server, and include any "
-                + "intermediate certificates with the client certificate.",
+                $"the endpoint does not trust the CA of the {ErrorPhrase.ClientCertificate}. Add the CA on the server, and "
+                + "include any intermediate certificates with the client certificate.",
             (42 or 43 or 46 or 49 or 51 or 116) and var alert when hasCertificate =>
-                $"the endpoint refused the client certificate (TLS alert {alert}). Check that the certificate is valid and that "
-                + "the server trusts its CA.",
+                $"the endpoint refused the {ErrorPhrase.ClientCertificate} (TLS alert {alert}). Check that the certificate is "
+                + "valid and that the server trusts its CA.",
             40 when hasCertificate =>
-                "the endpoint refused the client certificate, or there is no shared cipher suite. Check the server's log.",
+                $"the endpoint refused the {ErrorPhrase.ClientCertificate}, or there is no shared cipher suite. Check the "
+                + "server's log.",
             null when hasCertificate && failure is IOException =>
-                "the endpoint closed the connection. Check that it accepts the client certificate, that HTTPS is enabled on "
-                + "this port, and that no firewall is blocking it.",
-            40 or 42 or 116 when wantsCertificate => "the endpoint requires a client certificate. Add one in the settings.",
+                $"the endpoint closed the connection. Check that it accepts the {ErrorPhrase.ClientCertificate}, that HTTPS is "
+                + "enabled on this port, and that no firewall is blocking it.",
+            40 or 42 or 116 when wantsCertificate =>
+                $"the endpoint requires a {ErrorPhrase.ClientCertificate}. Add one in the settings.",
             70 => "the endpoint supports only TLS 1.1 or older. Enable TLS 1.2 or 1.3 on the server.",
             40 =>
                 "no shared cipher suite or TLS version. Enable TLS 1.2 or 1.3 on the server, with the cipher suites that "
@@ -284,9 +290,9 @@ internal sealed class EndpointTls
 
     private static string DescribeCertificateError(SslPolicyErrors errors, X509Chain? chain, string host, bool hasTrustedCa) =>
         LacksIssuer(chain)
-            ? "TLS certificate chain is incomplete: the intermediate certificate is missing. Configure the server to send the "
-                + "full chain: its own certificate, followed by every intermediate certificate."
-            : "TLS certificate "
+            ? $"{ErrorPhrase.TlsCertificate} chain is incomplete: the intermediate certificate is missing. Configure the server "
+                + "to send the full chain: its own certificate, followed by every intermediate certificate."
+            : $"{ErrorPhrase.TlsCertificate} "
                 + $"{string.Join(" and ", CertificateProblems(errors, chain, host, hasTrustedCa).DefaultIfEmpty("is invalid"))}.";
 
     /// <summary>
@@ -333,9 +339,11 @@ internal sealed class EndpointTls
                 X509ChainStatusFlags.NotTimeValid =>
                     "has an issuer certificate that is expired or not yet valid (NotTimeValid)",
                 X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain when hasTrustedCa =>
-                    $"is not trusted: its chain leads to neither the trusted CA in the settings nor a public CA ({flag})",
+                    $"is not trusted: its chain leads to neither the {ErrorPhrase.TrustedCa} in the settings nor a public CA "
+                    + $"({flag})",
                 X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain =>
-                    $"is not trusted: it is self-signed or issued by a private CA that is not set as the trusted CA ({flag})",
+                    "is not trusted: it is self-signed or issued by a private CA that is not set as the "
+                    + $"{ErrorPhrase.TrustedCa} ({flag})",
                 _ => $"is invalid ({flag})",
             };
         }

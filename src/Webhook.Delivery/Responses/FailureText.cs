@@ -22,7 +22,7 @@ internal static class FailureText
                     + "allows requests from this service.";
         }
 
-        var text = "Connection closed before a response arrived.";
+        var text = $"{ErrorPhrase.ConnectionClosed} before a response arrived.";
         for (var e = failure; e is not null; e = e.InnerException)
         {
             switch (e)
@@ -47,7 +47,9 @@ internal static class FailureText
         }
 
         // With TLS 1.3, some servers refuse a certificate by closing the connection after the handshake, without an alert.
-        var hint = hasClientCertificate ? " If this happens every time, check that it accepts the client certificate." : "";
+        var hint = hasClientCertificate
+            ? $" If this happens every time, check that it accepts the {ErrorPhrase.ClientCertificate}."
+            : "";
         return EndpointTls.DescribeLateFailure(failure, hasClientCertificate)
             ?? (isSent
                 ? $"{text} {MayHaveReceived}{hint}"

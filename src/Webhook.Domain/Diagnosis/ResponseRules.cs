@@ -89,11 +89,11 @@ public static partial class ResponseRules
             ErrorKind.WrongUrl, "This port accepts only HTTPS. Start the URL with https://."),
         // Returned by nginx, and by Apache with TLS 1.3.
         (a => a.Contains("No required SSL certificate was sent", "Cannot perform Post-Handshake Authentication"),
-            ErrorKind.EndpointSetup, "The endpoint requires a client certificate. Add one in the settings."),
+            ErrorKind.EndpointSetup, $"The endpoint requires a {ErrorPhrase.ClientCertificate}. Add one in the settings."),
         // Returned by nginx and Azure Application Gateway, which complete the handshake first.
         (a => a.Status == 495 || a.Contains("The SSL certificate error"), ErrorKind.EndpointSetup,
-            "The endpoint refused the client certificate. Check that the certificate has not expired, that it includes any "
-            + "intermediate certificates, and that the server trusts its CA."),
+            $"The endpoint refused the {ErrorPhrase.ClientCertificate}. Check that the certificate has not expired, that it "
+            + "includes any intermediate certificates, and that the server trusts its CA."),
         // Returned by Django in debug mode.
         (a => a.Contains("doesn't end in a slash"), ErrorKind.WrongUrl, "The URL needs a trailing slash."),
         // Returned by Django, Rails, Vite, webpack and IIS.

@@ -11,9 +11,10 @@ public static partial class ErrorSummary
 {
     private static readonly string[] Headlines =
     [
-        "Blocked", "Connection closed", "Connection failed", "Connection refused", "Connection timed out", "DNS lookup failed",
-        "Host unreachable", "Invalid HTTP response", "OAuth token request failed", "Request failed unexpectedly",
-        "Secret cannot be decrypted", "Some events were not delivered", "Timed out", "Transformation failed",
+        "Blocked", ErrorPhrase.ConnectionClosed, "Connection failed", "Connection refused", "Connection timed out",
+        "DNS lookup failed", "Host unreachable", "Invalid HTTP response", "OAuth token request failed",
+        "Request failed unexpectedly", "Secret cannot be decrypted", "Some events were not delivered", "Timed out",
+        "Transformation failed",
     ];
 
     // compat: 0.5
@@ -37,7 +38,7 @@ public static partial class ErrorSummary
         Status.Match(error) is { Success: true } status
             ? HttpStatusText.Describe(int.Parse(status.Groups[1].ValueSpan, CultureInfo.InvariantCulture))
         : error.StartsWith("Proxy", StringComparison.Ordinal) ? "Proxy connection failed"
-        : error.StartsWith("TLS certificate", StringComparison.Ordinal) ? "TLS certificate is invalid"
+        : error.StartsWith(ErrorPhrase.TlsCertificate, StringComparison.Ordinal) ? $"{ErrorPhrase.TlsCertificate} is invalid"
         : error.StartsWith("TLS", StringComparison.Ordinal) ? "TLS handshake failed"
         : Array.Find(Headlines, headline => error.StartsWith(headline, StringComparison.Ordinal)) ?? "Delivery failed";
 }

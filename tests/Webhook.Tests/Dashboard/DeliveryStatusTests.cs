@@ -96,17 +96,33 @@ public sealed class DeliveryStatusTests
     }
 
     [Theory]
-    [InlineData(-1, null, "TLS handshake failed: the endpoint refused the client certificate.", Remedy.ChangeCertificate)]
-    [InlineData(-1, null, "Connection closed. Check that it accepts the client certificate.", Remedy.ChangeCertificate)]
+    [InlineData(-1, null, ErrorPhrase.ClientCertificate, Remedy.ChangeCertificate)]
+    [InlineData(-1, null, $"{ErrorPhrase.ConnectionClosed}: {ErrorPhrase.ClientCertificate}", Remedy.ChangeCertificate)]
     [InlineData(-1, 403, null, Remedy.ChangeCertificate)]
-    [InlineData(-1, null, "TLS certificate has expired.", Remedy.ChangeTrustedCa)]
+    [InlineData(-1, null, ErrorPhrase.TlsCertificate, Remedy.ChangeTrustedCa)]
     [InlineData(-1, 503, null, Remedy.RetryNow)]
     [InlineData(1, 403, null, Remedy.ChangeAuthorization)]
-    [InlineData(1, null, "TLS certificate has expired.", Remedy.RetryNow)]
+    [InlineData(1, null, ErrorPhrase.TlsCertificate, Remedy.RetryNow)]
     public void An_expired_certificate_is_blamed_for_failures_that_it_can_cause(int days, int? status, string? error, Remedy fix)
     {
         var view = View(Phase.Suspended) with { ClientCertificate = Certificate(days), TrustedCa = [Certificate(days)] };
         Assert.Equal(fix, Lead(view, [Attempt(Outcome.Failed, status, error)]).Remedy);
+    }
+
+    [Theory]
+    [InlineData("the client certificate was revoked. Replace it in the settings.", 1, Remedy.ChangeCertificate)]
+    [InlineData("Connection closed before a response arrived.", null, Remedy.ChangeCertificate)]
+    [InlineData("TLS certificate has an issuer certificate that is expired", -1, Remedy.ChangeTrustedCa)]
+    [InlineData("issued by a private CA that is not set as the trusted CA", null, Remedy.ChangeTrustedCa)]
+    public void Errors_that_released_versions_stored_keep_their_buttons(string stored, int? certificateDays, Remedy remedy)
+    {
+        var view = View(Phase.Suspended);
+        if (certificateDays is { } days)
+        {
+            view = view with { ClientCertificate = Certificate(days), TrustedCa = [Certificate(days)] };
+        }
+
+        Assert.Equal(remedy, Lead(view, [Attempt(Outcome.Failed, null, stored)]).Remedy);
     }
 
     [Theory]
@@ -216,9 +232,9 @@ public sealed class DeliveryStatusTests
     [InlineData(408, null, Remedy.RetryNow, "408.*overloaded")]
     [InlineData(501, null, Remedy.ChangeUrl, "501.*POST")]
     [InlineData(302, "It redirects.", Remedy.ChangeUrl, @"^It redirects\.$")]
-    [InlineData(null, "TLS handshake failed: the endpoint requires a client certificate.", Remedy.ChangeCertificate, "certificate")]
-    [InlineData(null, "TLS certificate is issued by a private CA that is not set as the trusted CA.", Remedy.ChangeTrustedCa, "CA")]
-    [InlineData(null, "Connection closed before a response arrived.", Remedy.ChangeCertificate, "may require a client certificate")]
+    [InlineData(null, ErrorPhrase.ClientCertificate, Remedy.ChangeCertificate, "certificate")]
+    [InlineData(null, ErrorPhrase.TrustedCa, Remedy.ChangeTrustedCa, "CA")]
+    [InlineData(null, ErrorPhrase.ConnectionClosed, Remedy.ChangeCertificate, "may require a client certificate")]
     [InlineData(null, "The connection was refused.", Remedy.RetryNow, @"refused\.$")]
     public void A_failure_comes_with_advice_and_a_recommended_action(int? status, string? error, Remedy remedy, string why)
     {

@@ -289,22 +289,22 @@ public sealed record DeliveryStatus(
     /// <summary>Goes by the error's words, because these errors share their kinds with other errors.</summary>
     private static (string Advice, Remedy Remedy)? CertificateAdvice(SubscriptionView view, AttemptRecord attempt, string error)
     {
-        var mentionsCertificate = Mentions("client certificate");
+        var mentionsCertificate = Mentions(ErrorPhrase.ClientCertificate);
         var expired = CertificateExpiries.From(view.ClientCertificate, view.TrustedCa).Until(attempt.StartedAt);
         // Gateways often refuse an expired certificate without saying why.
         var isUnexplained = attempt is { Status: 400 or 401 or 403, ErrorKind: ErrorKind.Other }
             && (view.LastDeliveredAt is null || view.LastDeliveredAt < expired.Client);
         if (expired.Client is not null && (mentionsCertificate || isUnexplained))
         {
-            return (Mentions("has expired") ? "" : "The client certificate has expired.", Remedy.ChangeCertificate);
+            return (Mentions(ErrorPhrase.HasExpired) ? "" : "The client certificate has expired.", Remedy.ChangeCertificate);
         }
 
-        if (expired.TrustedCa is not null && Mentions("TLS certificate"))
+        if (expired.TrustedCa is not null && Mentions(ErrorPhrase.TlsCertificate))
         {
             return ("A trusted CA has expired.", Remedy.ChangeTrustedCa);
         }
 
-        if (Mentions("Connection closed"))
+        if (Mentions(ErrorPhrase.ConnectionClosed))
         {
             // With TLS 1.3, some servers demand a certificate this way. An endpoint that used to work has more likely crashed.
             return view is { ClientCertificate: null, Delivered: 0 }
@@ -313,12 +313,12 @@ public sealed record DeliveryStatus(
                 : null;
         }
 
-        if (mentionsCertificate && (view.ClientCertificate is null || Mentions("Replace it")))
+        if (mentionsCertificate && (view.ClientCertificate is null || Mentions(ErrorPhrase.ReplaceIt)))
         {
             return ("", Remedy.ChangeCertificate);
         }
 
-        return Mentions("trusted CA") && view.TrustedCa is null ? ("", Remedy.ChangeTrustedCa) : null;
+        return Mentions(ErrorPhrase.TrustedCa) && view.TrustedCa is null ? ("", Remedy.ChangeTrustedCa) : null;
 
         bool Mentions(string words) => error.Contains(words, StringComparison.Ordinal);
     }

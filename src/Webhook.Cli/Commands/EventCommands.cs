@@ -150,13 +150,15 @@ internal static class EventCommands
         async api =>
         {
             var (path, events) = (ApiPath.ForSubscription(SubscriptionOf(parsed)), OperandsOf(parsed));
-            if (Confirmation.IsNeeded(parsed))
+            if (events.Count > 0)
             {
-                var count = events.Count > 0 ? events.Count : (await api.GetAsync(path)).GetProperty("parked").GetInt32();
-                Confirmation.Ask(parsed, $"{ConsoleOutput.Events(count, "will", "will")} be deleted and never delivered.");
+                ConfirmDrop(parsed, events.Count);
+                return await api.PostAsync($"{path}/drop", new { events });
             }
 
-            return await api.PostAsync($"{path}/drop", events.Count > 0 ? new { events } : new { all = true });
+            return Confirmation.IsNeeded(parsed)
+                ? await ConfirmedDrop.RunAsync(api, path, count => ConfirmDrop(parsed, count))
+                : await api.PostAsync($"{path}/drop", new { all = true });
         },
         result =>
         {
@@ -167,6 +169,9 @@ internal static class EventCommands
             }
         },
         result => result.GetProperty("not_found").GetArrayLength() == 0);
+
+    private static void ConfirmDrop(ParseResult parsed, int count) =>
+        Confirmation.Ask(parsed, $"{ConsoleOutput.Events(count, "will", "will")} be deleted and never delivered.");
 
     private static Command Statement()
     {

@@ -88,8 +88,9 @@ internal static class SubscriptionCommands
                     Confirmation.Ask(
                         parsed,
                         $"{parsed.GetValue(Id)} will stop accepting and delivering events. Its "
-                        + $"{held.GetProperty("undelivered")} queued and {held.GetProperty("parked")} parked events will be "
-                        + "deleted unless it is reactivated within Persistence:Retention (3 days by default).");
+                        + $"{held.GetProperty("undelivered")} queued and {held.GetProperty("parked")} parked events, and any "
+                        + "that arrive before you confirm, will be deleted unless it is reactivated within Persistence:Retention "
+                        + "(3 days by default).");
                 }
 
                 return await api.DeleteAsync(path);
@@ -141,7 +142,8 @@ internal static class SubscriptionCommands
                     var counted = await api.PostAsync(path, Body(parsed, isDryRun: true));
                     Confirmation.Ask(
                         parsed,
-                        $"{ConsoleOutput.Events(counted.GetProperty("queued").GetInt64(), "will", "will")} be replayed."
+                        $"{ConsoleOutput.Events(counted.GetProperty("queued").GetInt64(), "will", "will")} be replayed, and any "
+                            + "that enter the time range before you confirm."
                             + (counted.TryGetProperty("detail", out var detail) ? $" {detail.GetString()}" : ""));
                 }
 

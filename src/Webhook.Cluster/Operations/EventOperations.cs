@@ -99,6 +99,9 @@ internal sealed class EventOperations(
         Caller caller, string id, IReadOnlyList<string> references, CancellationToken cancellation) =>
         RunDropAsync(caller, id, dropper => dropper.DropManyAsync(references, cancellation));
 
+    public Task<Result<List<string>>> ListParkedIdsAsync(Caller caller, OperationTarget target, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => new EventDropper(client, target.Id).ListParkedAsync(cancellation));
+
     /// <summary>Drops the given parked events, or all if null. An event that was replayed since its selection is kept.</summary>
     public Task<Result<EventsDropped>> DropParkedAsync(
         Caller caller, OperationTarget target, IReadOnlyList<string>? ids, CancellationToken cancellation = default) =>

@@ -40,16 +40,22 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
         return reply;
     }
 
+    public async Task<Result<List<string>>> ListParkedAsync(CancellationToken cancellation)
+    {
+        var reply = await client.GetHeldEventsAsync(new GetHeldEvents(id, Parked: true, After: 0, int.MaxValue), cancellation);
+        return reply.Map(held => held.Events.Select(e => e.EventId).ToList());
+    }
+
     /// <summary>Drops those of <paramref name="eventIds"/> that are still parked, or all parked events if null.</summary>
     public async Task<Result<EventsDropped>> DropParkedAsync(IEnumerable<string>? eventIds, CancellationToken cancellation)
     {
-        var reply = await client.GetHeldEventsAsync(new GetHeldEvents(id, Parked: true, After: 0, int.MaxValue), cancellation);
+        var reply = await ListParkedAsync(cancellation);
         if (reply.IsRejected)
         {
             return reply.Rejection;
         }
 
-        var parked = reply.Value.Events.Select(e => e.EventId);
+        var parked = reply.Value;
         return await DropManyAsync(eventIds?.Intersect(parked, StringComparer.Ordinal) ?? parked, cancellation);
     }
 

@@ -32,7 +32,8 @@ public sealed class PageClosingTests(Chromium chromium) : IClassFixture<Chromium
         await using var next = await LocalNode.ReplaceAsync(node);
         foreach (var window in windows)
         {
-            await Expect(window.Page.Locator("body[data-before]")).ToHaveCountAsync(0);
+            // Blazor waits up to 30 s between its attempts to reconnect.
+            await Expect(window.Page.Locator("body[data-before]")).ToHaveCountAsync(0, new() { Timeout = 60_000 });
             await window.SaysAsync(node.ContactPoint);
         }
     }

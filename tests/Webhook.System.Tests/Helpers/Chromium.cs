@@ -5,8 +5,7 @@ namespace Webhook.Tests;
 /// <summary>The system's own Chromium, driven by Playwright; nothing is downloaded. All tests share one, and have windows of their own.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
-    /// <summary>After a query that stalls for 5 s, a list waits another 45 s before it refreshes.</summary>
-    private const int TimeoutMilliseconds = 60_000;
+    private const int TimeoutMilliseconds = 30_000;
 
     /// <summary>The first is the same engine without tabs and toolbars, and opens a window for far less processor time.</summary>
     private static readonly string[] Programs = ["chromium-headless-shell", "chromium"];

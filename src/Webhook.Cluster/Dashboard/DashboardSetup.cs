@@ -42,6 +42,7 @@ internal static class DashboardSetup
             return new Caller(Via.Dashboard, async () => (await session.GetAuthenticationStateAsync()).User);
         });
         services.AddScoped<Drafts>();
+        services.AddScoped<PageActions>();
         services.AddSingleton<IHttpContextFactory, EncodedFragments>();
         services.AddScoped<LearnerForm>();
         services.AddSingleton<ClusterOverview>().AddSingleton<ShardWatcher>().AddSingleton<OutboxWatcher>();

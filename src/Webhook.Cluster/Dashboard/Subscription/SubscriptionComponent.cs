@@ -23,6 +23,8 @@ public abstract class SubscriptionComponent : CancellableComponent
 
     [Inject] private protected IDialogService Dialogs { get; set; } = null!;
 
+    [Inject] private PageActions PageActions { get; set; } = null!;
+
     protected async Task<bool> ConfirmAsync(string question, string effect, string yes, string no = "Cancel") =>
         await Dialogs.ShowMessageBoxAsync(
             question, effect, yes, cancelText: no, options: new DialogOptions { MaxWidth = MaxWidth.ExtraSmall }) == true;
@@ -33,6 +35,7 @@ public abstract class SubscriptionComponent : CancellableComponent
         where T : class
     {
         IsBusy = true;
+        PageActions.Start();
         try
         {
             await show(ChangeResult.From(await change, describe));

@@ -11,6 +11,8 @@
 
   const isUsable = element => !element.disabled && element.getClientRects().length > 0;
 
+  window.usableControlsIn = parent => [...parent.querySelectorAll(CONTROLS)].filter(isUsable);
+
   addEventListener('focusin', ({ target }) => {
     if (target === holder) return;
     release();
@@ -41,16 +43,17 @@
     const place = places.findLast(({ layer }) => isUsable(layer));
     if (!place) return;
     if (isUsable(place.element)) {
+      const hasMoved = changes.some(change => [...change.addedNodes].some(node => node.contains(place.element)));
       // If the user has left the element by clicking on the background, no focus was lost.
-      if (holder || place !== places.at(-1)) place.element.focus({ preventScroll: true });
+      if (holder || hasMoved || place !== places.at(-1)) place.element.focus({ preventScroll: true });
       return;
     }
 
     const ancestor = place.ancestors.find(isUsable);
     const isInDialog = place.layer !== document.body;
     const added = place.element.isConnected ? [] : changes.flatMap(change => [...change.addedNodes]);
-    const replacement = added.length > 0 && [...(isInDialog ? place.layer : ancestor).querySelectorAll(CONTROLS)]
-      .find(control => added.some(node => node.contains(control)) && isUsable(control));
+    const replacement = added.length > 0 && usableControlsIn(isInDialog ? place.layer : ancestor)
+      .find(control => added.some(node => node.contains(control)));
     if (replacement) replacement.focus({ preventScroll: !isInDialog });
     else hold(ancestor);
   }).observe(document.documentElement, { subtree: true, childList: true, attributeFilter: ['disabled', 'hidden'] });
@@ -61,6 +64,7 @@ window.focusError = (formId, text) => {
   const place = [...document.querySelectorAll(`#${formId} :is(.mud-input-control, [role=alert])`)]
     .find(element => element.textContent.includes(text));
   place?.closest('details')?.setAttribute('open', '');
+  if (isTyping()) return !!place;
   (place?.querySelector('input, textarea') ?? place)?.focus({ preventScroll: true });
   place?.scrollIntoView({ block: 'center' });
   return !!place;

@@ -24,8 +24,6 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
             "the rejection is stored");
         await Window.SignInAsync(DashboardCluster.SupportKey);
         await Window.GoAsync("/learners");
-        // Blazor focuses the heading one round trip after it appears, which would interrupt typing.
-        await Expect(Window.Page.Locator("h1")).ToBeFocusedAsync();
 
         await SearchAsync("Ines Okafor");
         await Window.SaysAsync("Names are not searched");

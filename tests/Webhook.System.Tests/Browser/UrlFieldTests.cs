@@ -99,8 +99,6 @@ public sealed class UrlFieldTests(DashboardCluster cluster, Chromium chromium) :
         await Window.Page.AddInitScriptAsync(SlowConnection);
         await Window.SignInAsync(DashboardCluster.Key);
         await Window.GoAsync(path);
-        // Blazor focuses the heading one round trip after it appears, which would interrupt typing.
-        await Expect(Window.Page.Locator("h1")).ToBeFocusedAsync();
         await Search.WaitForAsync();
         await Window.Page.EvaluateAsync("window.latency = 800");
     }

@@ -72,7 +72,7 @@ public sealed class BrowserWindow : IAsyncDisposable
         await button.ClickAsync();
     }
 
-    /// <summary>Presses a button and waits until its dialog has taken the focus: what is typed at that moment goes into no field.</summary>
+    /// <summary>Presses a button and waits until its dialog has taken the focus.</summary>
     public async Task OpenDialogAsync(string button)
     {
         await By(AriaRole.Button, button).First.ClickAsync();

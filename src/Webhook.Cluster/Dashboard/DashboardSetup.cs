@@ -31,7 +31,8 @@ internal static class DashboardSetup
             GuideSettings.GetReplacements(
                 s.GetRequiredService<DeliveryPolicy>(), s.GetRequiredService<DeliveryOptions>(),
                 s.GetRequiredService<MailOptions>())));
-        services.AddRazorComponents().AddInteractiveServerComponents();
+        // An expired page reloads. If it were resumed, it would resend its edits to components that no longer exist.
+        services.AddRazorComponents().AddInteractiveServerComponents(pages => pages.PersistedCircuitInMemoryMaxRetained = 0);
         services.AddScoped<CircuitHandler, OrderedCircuitHandler>();
         services.AddMudServices();
         services.AddCascadingAuthenticationState();

@@ -6,8 +6,8 @@ using Microsoft.JSInterop;
 namespace Webhook.Cluster.Dashboard;
 
 /// <summary>
-/// Preserves unsaved form input across the page reload that follows a session expiry or a node restart. Drafts may contain
-/// secrets, so they are stored in the tab's <c>sessionStorage</c> encrypted with the cluster's shared key ring.
+/// Preserves unsaved form input across the page reload that follows a session expiry or a node restart. A URL may contain
+/// a key, so drafts are stored in the tab's <c>sessionStorage</c>, encrypted with the cluster's shared key ring.
 /// </summary>
 internal sealed class Drafts(ProtectedSessionStorage storage)
 {

@@ -2,9 +2,53 @@
 (() => {
   const notice = document.getElementById('components-reconnect-modal');
 
+  // An event contains its value twice, and a message of over 32 KB drops the connection again.
+  const isTooLarge = value => new Blob([JSON.stringify(value)]).size > 15_000;
+
+  // What the user entered in each field, with the latest edit last.
+  const edits = new Map();
+  const valueOf = field => field.matches('[type=checkbox], [type=radio]') ? field.checked : field.value;
+  addEventListener('input', ({ target }) => {
+    for (const field of edits.keys()) {
+      if (field === target || !field.isConnected) edits.delete(field);
+    }
+    edits.set(target, valueOf(target));
+  }, true);
+
+  // Blazor never resends what a dropped connection has lost, so the server would save other values than the form shows.
+  const resend = () => {
+    for (const [field, value] of [...edits]) {
+      if (field.disabled || valueOf(field) !== value) continue;
+      for (const type of ['input', 'change']) field.dispatchEvent(new Event(type, { bubbles: true }));
+    }
+    // Searches and filters are in the URL. Navigating would close a dialog.
+    if (!document.querySelector('.mud-dialog')) Blazor.navigateTo(location.href, { replaceHistoryEntry: true });
+  };
+
+  // A modal notice would swallow the middle of a value that is being typed. So fields keep working, without Blazor.
+  const show = isModal => {
+    notice.close();
+    if (isModal) notice.showModal();
+    else notice.open = true;
+  };
+  for (const type of ['input', 'change', 'keydown', 'keyup', 'blur', 'click', 'submit']) {
+    document.addEventListener(type, event => {
+      if (!notice.open || notice.contains(event.target)) return;
+      event.stopImmediatePropagation();
+      if (type === 'click' || type === 'submit') event.preventDefault();
+    }, true);
+  }
+
+  const hide = () => {
+    if (!notice.open) return;
+    notice.close();
+    if ([...edits.values()].some(isTooLarge)) location.reload();
+    else resend();
+  };
+
   const retry = async () => {
     try {
-      if (await Blazor.reconnect() || await Blazor.resumeCircuit()) notice.close();
+      if (await Blazor.reconnect()) hide();
       else location.reload();
     } catch {
       // The node is still unavailable, so the notice stays.
@@ -12,8 +56,9 @@
   };
 
   notice.addEventListener('components-reconnect-state-changed', ({ detail: { state } }) => {
-    if (state === 'show') notice.showModal();
-    else if (state === 'hide') notice.close();
+    if (state === 'show') show(!isTyping());
+    else if (state === 'failed') show(true);
+    else if (state === 'hide') hide();
     else if (state === 'rejected' || state === 'resume-failed') location.reload();
   });
   notice.addEventListener('cancel', event => event.preventDefault());

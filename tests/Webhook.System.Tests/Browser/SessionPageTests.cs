@@ -216,7 +216,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         """;
 
     private Task IsKeptAsync(bool expected) => Eventually.TrueAsync(
-        async () => await Window.Page.EvaluateAsync<bool>("sessionStorage.getItem('settings/ends-1') !== null") == expected,
+        async () => await Window.Page.EvaluateAsync<bool>("sessionStorage.getItem('settings-draft/ends-1') !== null") == expected,
         expected ? "the browser keeps what was typed" : "the browser keeps nothing");
 
     private ILocator Phase => Window.Page.Locator("h1 .phase");

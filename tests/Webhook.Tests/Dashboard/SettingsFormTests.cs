@@ -34,9 +34,9 @@ public sealed class SettingsFormTests
         };
         Assert.Equal((expected, null), (form.Change, form.Problem));
 
-        // A draft restores the input after a reload.
-        var again = new SettingsForm(View);
-        again.Restore(JsonSerializer.Deserialize<SettingsDraft>(JsonSerializer.Serialize(form.Draft))!);
+        var again = Reload(form, View);
+        again.Authorization.Value = "Bearer new";
+        again.Headers[2].Value = "value";
         Assert.Equal(expected, again.Change);
     }
 
@@ -48,8 +48,8 @@ public sealed class SettingsFormTests
         (form.OAuth.TokenUrl, form.OAuth.ClientId, form.OAuth.ClientSecret.Value) = ("https://login.example.com/token", "client-1", "hush");
         var client = OAuthChange.None with { TokenUrl = "https://login.example.com/token", ClientId = "client-1", ClientSecret = new Secret("hush") };
         Assert.Equal(SettingsChange.None with { OAuth = client }, form.Change);
-        var again = new SettingsForm(View);
-        again.Restore(JsonSerializer.Deserialize<SettingsDraft>(JsonSerializer.Serialize(form.Draft))!);
+        var again = Reload(form, View);
+        again.OAuth.ClientSecret.Value = "hush";
         Assert.Equal(form.Change, again.Change);
 
         form = new SettingsForm(View with { AuthorizationSet = false, OAuth = new OAuthView("https://login.example.com/token", "client-1", "events") });
@@ -68,8 +68,7 @@ public sealed class SettingsFormTests
         Assert.Equal(SettingsChange.None, form.Change);
 
         form.OAuth.Audience = "results";
-        var restored = new SettingsForm(view);
-        restored.Restore(JsonSerializer.Deserialize<SettingsDraft>(JsonSerializer.Serialize(form.Draft))!);
+        var restored = Reload(form, view);
         Assert.Equal(SettingsChange.None with { OAuth = OAuthChange.None with { Audience = "results" } }, restored.Change);
     }
 
@@ -80,6 +79,51 @@ public sealed class SettingsFormTests
     [InlineData(SecretInput.ClientSecret, false)]
     public void Only_the_Authorization_field_warns_about_a_name_and_password(string name, bool warns) =>
         Assert.Equal(warns, new SecretInput(name, isSet: false) { Value = "webhook:hush" }.Warning is not null);
+
+    [Theory]
+    [InlineData("authorization")]
+    [InlineData("headers")]
+    [InlineData("oauth.client_secret")]
+    public void A_draft_omits_a_secret_and_cannot_be_saved_until_it_is_entered_again_or_kept(string field)
+    {
+        var oauth = new OAuthView("https://login.example.com/token", "client-1", null);
+        var view = field == "oauth.client_secret" ? View with { OAuth = oauth } : View;
+        var form = new SettingsForm(view);
+        SecretOf(form).Value = "half-a-tok";
+        Assert.DoesNotContain("half", JsonSerializer.Serialize(form.Draft), StringComparison.Ordinal);
+
+        var entered = Reload(form, view);
+        var kept = Reload(entered, view);
+        Assert.Equal((field, field), (entered.Problem?.Field, kept.Problem?.Field));
+        SecretOf(entered).Value = "whole";
+        SecretOf(kept).IsOmitted = false;
+        Assert.Equal((null, null, SettingsChange.None), (entered.Problem, kept.Problem, kept.Change));
+
+        SecretInput SecretOf(SettingsForm owner) => field switch
+        {
+            "authorization" => owner.Authorization,
+            "headers" => owner.Headers[0],
+            _ => owner.OAuth.ClientSecret,
+        };
+    }
+
+    [Fact]
+    public void A_restored_URL_gets_no_stored_secret_without_a_decision()
+    {
+        var form = Reload(new SettingsForm(View) { CallbackUrl = "https://example.com/new" }, View);
+        Assert.All(form.Headers.Append(form.Authorization), secret => Assert.NotNull(secret.Problem));
+    }
+
+    [Fact]
+    public void An_upload_that_a_draft_lacks_prevents_saving_until_it_is_dismissed()
+    {
+        var form = new SettingsForm(View);
+        form.ClientCertificate.UploadsInFlight++;
+        var again = Reload(form, View);
+        Assert.Equal("client_certificate", again.Problem?.Field);
+        again.ClientCertificate.Clear();
+        Assert.Null(again.Problem);
+    }
 
     [Fact]
     public void Restoring_a_draft_keeps_another_users_changes()
@@ -112,5 +156,12 @@ public sealed class SettingsFormTests
         var said = new SecretInput("Authorization", isSet: false) { Value = pasted }.Warning;
         Assert.Equal(remark is null, said is null);
         Assert.Contains(remark ?? "", said ?? "", StringComparison.Ordinal);
+    }
+
+    private static SettingsForm Reload(SettingsForm form, SubscriptionView view)
+    {
+        var restored = new SettingsForm(view);
+        restored.Restore(JsonSerializer.Deserialize<SettingsDraft>(JsonSerializer.Serialize(form.Draft))!);
+        return restored;
     }
 }

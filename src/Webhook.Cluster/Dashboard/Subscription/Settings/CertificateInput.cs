@@ -9,6 +9,7 @@ public sealed class CertificateInput(bool isClient)
 {
     private readonly List<(string Name, byte[] Content)> _files = [];
     private string? _pem;
+    private string? _fileProblem;
 
     /// <summary>Whether the stored setting is marked for removal.</summary>
     public bool IsRemoved { get; set; }
@@ -21,8 +22,20 @@ public sealed class CertificateInput(bool isClient)
     /// <summary>The password of the encrypted files. It is never stored.</summary>
     public string Password { get; set; } = "";
 
-    /// <summary>Why the files cannot be saved; null if they can, or if there are none.</summary>
-    public string? Problem { get; private set; }
+    public int UploadsInFlight { get; set; }
+
+    /// <summary>Whether a restored draft lacks the user's upload or removal.</summary>
+    public bool IsOmitted { get; set; }
+
+    public bool IsEdited => IsOmitted || IsRemoved || UploadsInFlight > 0 || _files.Count > 0;
+
+    /// <summary>Why the form cannot be saved; null if it can.</summary>
+    public string? Problem => this switch
+    {
+        { UploadsInFlight: > 0 } => "The file is still uploading. Save when it has finished.",
+        { IsOmitted: true, IsRemoved: false } => "Your change was not restored. Repeat it, or choose “Leave unchanged”.",
+        _ => _fileProblem,
+    };
 
     /// <summary>The certificates that will be saved; null unless the files are valid.</summary>
     public IReadOnlyList<CertificateView>? Uploaded { get; private set; }
@@ -44,19 +57,21 @@ public sealed class CertificateInput(bool isClient)
 
         _files.AddRange(files);
         IsRemoved = false;
+        IsOmitted = false;
         Read(hasStoredKey);
     }
 
     public void Clear()
     {
         _files.Clear();
-        (_pem, Key, Uploaded, Problem, NeedsPassword, Password) = (null, default, null, null, false, "");
+        IsOmitted = false;
+        (_pem, Key, Uploaded, _fileProblem, NeedsPassword, Password) = (null, default, null, null, false, "");
     }
 
     /// <summary>Reads the files with the current password, and validates them as saving will.</summary>
     public void Read(bool hasStoredKey)
     {
-        (_pem, Key, Uploaded, Problem, NeedsPassword) = (null, default, null, null, false);
+        (_pem, Key, Uploaded, _fileProblem, NeedsPassword) = (null, default, null, null, false);
         var parts = new List<CertificateFile>();
         foreach (var (name, content) in _files)
         {
@@ -66,7 +81,7 @@ public sealed class CertificateInput(bool isClient)
             }
             catch (FormatException e)
             {
-                (Problem, NeedsPassword) = ($"{name}: {e.Message}", e is CertificatePasswordException);
+                (_fileProblem, NeedsPassword) = ($"{name}: {e.Message}", e is CertificatePasswordException);
                 return;
             }
         }
@@ -78,7 +93,7 @@ public sealed class CertificateInput(bool isClient)
         var result = TlsSettingsRules.Normalize(change, hasStoredKey ? null : TlsSettings.None, DateTimeOffset.UtcNow);
         if (result.IsRejected)
         {
-            Problem = result.Rejection.Detail;
+            _fileProblem = result.Rejection.Detail;
             return;
         }
 

@@ -15,14 +15,18 @@ public sealed record SettingsDraft(
     string? CallbackUrl, HeaderDraft Authorization, IReadOnlyList<HeaderDraft> Headers, string? Transformation,
     string? ContactEmail, int? MaxInFlight)
 {
-    /// <summary>The OAuth fields; null if unedited, or if an earlier version wrote the draft.</summary>
+    /// <summary>The OAuth fields; null if unedited.</summary>
     public OAuthDraft? OAuth { get; init; }
 
-    /// <summary>The draft's key in <see cref="Drafts"/>.</summary>
+    public bool EditsClientCertificate { get; init; }
+
+    public bool EditsTrustedCa { get; init; }
+
+    /// <summary>The draft's key in <see cref="Drafts"/>. Versions up to 0.13.0 expect secrets under <c>settings/</c>.</summary>
     public static string NameFor(SubscriptionView view)
     {
         ArgumentNullException.ThrowIfNull(view);
-        return $"settings/{view.Id}";
+        return $"settings-draft/{view.Id}";
     }
 }
 
@@ -32,13 +36,13 @@ public sealed record SettingsDraft(
 /// <param name="ClientId">The OAuth client id.</param>
 /// <param name="ClientSecret">The OAuth client secret.</param>
 /// <param name="Scope">The scope to request.</param>
-/// <param name="Audience">The audience to request; null if an earlier version wrote the draft.</param>
+/// <param name="Audience">The audience to request.</param>
 public sealed record OAuthDraft(
-    bool IsUsed, string TokenUrl, string ClientId, HeaderDraft ClientSecret, string Scope, string? Audience = null);
+    bool IsUsed, string TokenUrl, string ClientId, HeaderDraft ClientSecret, string Scope, string Audience);
 
-/// <summary>Unsaved input for one header.</summary>
+/// <summary>Unsaved input for one secret. Its value is left out: it may be incomplete, and the field would hide that.</summary>
 /// <param name="Name">The header's name.</param>
 /// <param name="IsSet">Whether the header has a stored value.</param>
 /// <param name="IsRemoved">Whether the stored value is marked for removal.</param>
-/// <param name="Value">The value that the user entered.</param>
-public sealed record HeaderDraft(string Name, bool IsSet, bool IsRemoved, string Value);
+/// <param name="IsEdited">Whether the user entered a value.</param>
+public sealed record HeaderDraft(string Name, bool IsSet, bool IsRemoved, bool IsEdited);

@@ -48,7 +48,9 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     /// <summary>The validation error that prevents saving, or null.</summary>
     public CommandRejected? Problem =>
-        Invalid("headers", FindHeaderProblem())
+        Invalid("authorization", OAuth.IsUsed ? null : Authorization.Problem)
+        ?? Invalid("oauth.client_secret", OAuth.IsUsed ? OAuth.ClientSecret.Problem : null)
+        ?? Invalid("headers", FindHeaderProblem())
         ?? Invalid("client_certificate", ClientCertificate.Problem)
         ?? Invalid("trusted_ca", TrustedCa.Problem);
 
@@ -62,7 +64,9 @@ internal sealed class SettingsForm(SubscriptionView view)
             IfEdited(ContactEmail, view.ContactEmail).Value,
             MaxInFlight == view.MaxInFlight ? null : MaxInFlight)
         {
-            OAuth = OAuth.Change.IsGiven ? OAuth.Draft : null,
+            OAuth = OAuth.Change.IsGiven || OAuth.ClientSecret.IsUndecided ? OAuth.Draft : null,
+            EditsClientCertificate = ClientCertificate.IsEdited,
+            EditsTrustedCa = TrustedCa.IsEdited,
         };
 
     /// <summary>Tries the passwords that the user has entered without choosing Unlock.</summary>
@@ -89,6 +93,17 @@ internal sealed class SettingsForm(SubscriptionView view)
         OAuth = draft.OAuth is null ? OAuth : new OAuthForm(view.OAuth, draft.OAuth);
         Headers.Clear();
         Headers.AddRange(draft.Headers.Select(SecretInput.From));
+        ClientCertificate.IsOmitted = draft.EditsClientCertificate;
+        TrustedCa.IsOmitted = draft.EditsTrustedCa;
+
+        // A draft misses whatever was typed after the connection dropped, which may have been the new URL's secret.
+        if (draft.CallbackUrl is not null || OAuth.Change.Value is { TokenUrl.IsGiven: true })
+        {
+            foreach (var secret in Headers.Append(Authorization).Append(OAuth.ClientSecret).Where(secret => secret.IsSet))
+            {
+                secret.IsOmitted = true;
+            }
+        }
     }
 
     internal static Optional<string> IfEdited(string typed, string? stored) =>
@@ -106,6 +121,11 @@ internal sealed class SettingsForm(SubscriptionView view)
                 : $"Enter a value for {half.Name.Trim()}, or remove the header.";
         }
 
+        if (Headers.Find(header => header.IsUndecided) is { } omitted)
+        {
+            return $"{omitted.Name}: {omitted.Problem}";
+        }
+
         var twice = Headers.GroupBy(header => header.Name.Trim(), StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(same => same.Key.Length > 0 && same.Count() > 1);
         return twice is null ? null : $"{twice.Key} is listed twice. Remove the duplicate.";
@@ -118,8 +138,7 @@ internal sealed class OAuthForm(OAuthView? stored)
     public OAuthForm(OAuthView? stored, OAuthDraft draft)
         : this(stored) =>
         (IsUsed, TokenUrl, ClientId, ClientSecret, Scope, Audience) = (
-            draft.IsUsed, draft.TokenUrl, draft.ClientId, SecretInput.From(draft.ClientSecret), draft.Scope,
-            draft.Audience ?? Audience);
+            draft.IsUsed, draft.TokenUrl, draft.ClientId, SecretInput.From(draft.ClientSecret), draft.Scope, draft.Audience);
 
     /// <summary>Whether OAuth is used instead of a static Authorization header.</summary>
     public bool IsUsed { get; set; } = stored is not null;
@@ -175,6 +194,16 @@ public sealed class SecretInput(string name, bool isSet)
     /// <summary>The value that the user entered.</summary>
     public string Value { get; set; } = "";
 
+    /// <summary>Whether a restored draft may lack a value that the user had entered. The user can clear this.</summary>
+    public bool IsOmitted { get; set; }
+
+    public bool IsUndecided => IsOmitted && !Change.IsGiven;
+
+    public string KeepLabel => IsSet ? "Keep current" : "Leave blank";
+
+    /// <summary>Why the form cannot be saved; null if it can.</summary>
+    public string? Problem => IsUndecided ? $"Enter the value again, or choose “{KeepLabel}”." : null;
+
     /// <summary>The change to apply: keep, replace or remove.</summary>
     public Optional<Secret> Change =>
         IsRemoved ? new Optional<Secret>(true, null)
@@ -182,7 +211,7 @@ public sealed class SecretInput(string name, bool isSet)
         : default(Optional<Secret>);
 
     /// <summary>The current input as a draft.</summary>
-    public HeaderDraft Draft => new(Name, IsSet, IsRemoved, Value);
+    public HeaderDraft Draft => new(Name, IsSet, IsRemoved, IsEdited: IsOmitted || Value.Length > 0);
 
     /// <summary>An error or warning about the entered value, or null.</summary>
     public string? Warning
@@ -215,6 +244,6 @@ public sealed class SecretInput(string name, bool isSet)
     public static SecretInput From(HeaderDraft draft)
     {
         ArgumentNullException.ThrowIfNull(draft);
-        return new(draft.Name, draft.IsSet) { IsRemoved = draft.IsRemoved, Value = draft.Value };
+        return new(draft.Name, draft.IsSet) { IsRemoved = draft.IsRemoved, IsOmitted = draft.IsEdited };
     }
 }

@@ -222,6 +222,64 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         Assert.Equal(1, (await Customers.ViewAsync("events-6")).GetProperty("undelivered").GetInt32());
     }
 
+    [Fact]
+    public async Task An_event_that_is_parked_after_the_question_is_not_discarded()
+    {
+        await Customers.CreateAsync("events-7", Endpoint.UrlOf("well"));
+        // A transformation that fails parks its event immediately.
+        using var response = await Cluster.Nodes[0].Api.PutAsJsonAsync(
+            "/v1/subscriptions/events-7", new { transformation = "{length: length(user.ext_uid)}" });
+        response.EnsureSuccessStatusCode();
+        await ParkAsync(1);
+        await Window.SignInAsync(DashboardCluster.Key);
+        await Window.GoAsync("/subscriptions/events-7?state=parked");
+        await Window.OpenDialogAsync("Discard all parked");
+        await ParkAsync(2);
+        await Window.LeaveDialogAsync("Discard permanently");
+        await Window.SaysAsync("1 event discarded");
+        await Expect(Rows).ToHaveTextAsync([new Regex("lesson-2")]);
+
+        async Task ParkAsync(int number)
+        {
+            await Customers.SendAsync("events-7", $"lesson-{number}", Ann);
+            await Customers.UntilAsync("events-7", v => v.GetProperty("parked").GetInt32() == number, "the event is parked");
+        }
+    }
+
+    [Theory]
+    [InlineData("Events")]
+    [InlineData("Attempts")]
+    public async Task A_row_keeps_its_event_when_a_newer_event_arrives(string tab)
+    {
+        await Customers.CreateAsync($"live-{tab}", Endpoint.UrlOf("well"), events: 1);
+        await OpenAsync($"live-{tab}");
+        await Window.OpenTabAsync(tab);
+        await Window.By(AriaRole.Button, "Show event lesson-1").FocusAsync();
+        await Customers.SendAsync($"live-{tab}", "lesson-2");
+        await Window.By(AriaRole.Button, "Show event lesson-2").WaitForAsync();
+        await Window.Page.Keyboard.PressAsync("Enter");
+        await Window.By(AriaRole.Dialog, "lesson-1").WaitForAsync();
+    }
+
+    [Fact]
+    public async Task Rows_stand_still_while_some_are_selected()
+    {
+        await Customers.CreateAsync("events-8", Endpoint.UrlOf("hangs"), events: 1);
+        await OpenAsync("events-8");
+        await Window.Labelled("Select lesson-1").CheckAsync();
+        await Window.By(AriaRole.Button, "Replay 1 event").WaitForAsync();
+        // The list follows its counters, so by the second change it would have shown the first.
+        foreach (var number in new[] { 2, 3 })
+        {
+            await Customers.SendAsync("events-8", $"lesson-{number}");
+            await Window.By(AriaRole.Link, $"Queued {number}").WaitForAsync();
+        }
+
+        await Expect(Rows).ToHaveCountAsync(1);
+        await Window.Labelled("Select lesson-1").UncheckAsync();
+        await Expect(Rows).ToHaveCountAsync(3);
+    }
+
     private async Task DoubleClickAsync(string name, int rows)
     {
         var button = Window.By(AriaRole.Button, name);

@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>Where the keyboard focus goes when the pressed button is disabled, replaced or removed.</summary>
+/// <summary>Where the focus goes when the page changes, or the pressed button is disabled, replaced or removed.</summary>
 [Collection(nameof(Browsers))]
 public sealed class FocusTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
@@ -42,6 +42,15 @@ public sealed class FocusTests(DashboardCluster cluster, Chromium chromium) : On
         await Window.LeaveDialogAsync("Pause");
         await Window.By(AriaRole.Button, "Resume").WaitForAsync();
         await Expect(Window.Page.Locator("[aria-label=Actions]:focus-within")).ToHaveCountAsync(1);
+    }
+
+    [Fact]
+    public async Task Every_page_change_focuses_the_heading()
+    {
+        await OpenAsync("focus-4");
+        await Expect(Window.Page.Locator("h1")).ToBeFocusedAsync();
+        await Window.By(AriaRole.Link, "Learners").PressAsync("Enter");
+        await Expect(Window.By(AriaRole.Heading, "Learners")).ToBeFocusedAsync();
     }
 
     private Task PressAsync(string button) => Window.By(AriaRole.Button, button).PressAsync("Enter");

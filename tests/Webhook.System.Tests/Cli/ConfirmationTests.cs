@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Cli;
@@ -26,6 +27,43 @@ public sealed class ConfirmationTests : IDisposable
 
         (code, _) = await OnTerminalAsync("y\n", cancel);
         Assert.Equal((0, "Cancelled"), (code, await PhaseAsync(node)));
+    }
+
+    [Fact]
+    public async Task Drop_all_keeps_events_that_were_parked_or_replayed_after_its_question()
+    {
+        const string Subscription = "/v1/subscriptions/customer-1";
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("customer-1", endpoint.Url);
+        // A transformation that fails parks its event immediately.
+        await node.OkAsync(HttpMethod.Put, Subscription, """{"transformation":"{length: length(user.ext_uid)}"}""");
+        await ParkAsync(1);
+        await ParkAsync(2);
+
+        var drop = ScriptArguments("event", "drop", "customer-1", "--all", "--url", node.Http.BaseAddress!.ToString());
+        using var terminal = Process.Start(
+            new ProcessStartInfo("script", drop) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        await using var keyboard = terminal.StandardInput;
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await WaitForPromptAsync(terminal.StandardOutput, timeout.Token);
+        await ParkAsync(3);
+        await node.OkAsync(HttpMethod.Post, $"{Subscription}/pause");
+        await node.OkAsync(HttpMethod.Post, $"{Subscription}/replay", """{"events":["event-2"]}""");
+        await keyboard.WriteLineAsync("y");
+
+        Assert.Contains("1 event was", await terminal.StandardOutput.ReadToEndAsync(timeout.Token), StringComparison.Ordinal);
+        var left = (await node.GetAsync($"{Subscription}/events?state=all")).GetProperty("events").EnumerateArray();
+        Assert.Equal(["event-2", "event-3"], left.Select(e => e.GetProperty("event_id").GetString()));
+
+        async Task ParkAsync(int number)
+        {
+            const string Payload = """
+                {"user":{"id":"7","name":"Ann"},"lesson":{"id":"1","title":"Safety"},"completed_at":"2026-01-01T00:00:00Z"}
+                """;
+            await node.OkAsync(HttpMethod.Post, $"{Subscription}/events", Payload, $"event-{number}");
+            await node.AwaitAsync("customer-1", view => view.GetProperty("parked").GetInt32() == number, "the event is parked");
+        }
     }
 
     [Fact]
@@ -78,9 +116,27 @@ public sealed class ConfirmationTests : IDisposable
 
     private static async Task<(int Code, string Screen)> OnTerminalAsync(string typed, params string[] arguments)
     {
+        var (code, screen, _) = await CommandRunner.RunProgramAsync(
+            "script", Environment.CurrentDirectory, typed, ScriptArguments(arguments));
+        return (code, screen);
+    }
+
+    private static async Task WaitForPromptAsync(StreamReader output, CancellationToken cancellation)
+    {
+        var screen = "";
+        var buffer = new char[256];
+        while (!screen.Contains("[y/N]", StringComparison.Ordinal))
+        {
+            var length = await output.ReadAsync(buffer, cancellation);
+            Assert.True(length > 0, screen);
+            screen += new string(buffer, 0, length);
+        }
+    }
+
+    private static string[] ScriptArguments(params string[] arguments)
+    {
         Linux.Require("its program script");
         var command = string.Join(' ', new[] { "dotnet", typeof(Node).Assembly.Location }.Concat(arguments).Select(a => $"'{a}'"));
-        var (code, screen, _) = await CommandRunner.RunProgramAsync("script", Environment.CurrentDirectory, typed, ["--quiet", "--return", "--command", command, "/dev/null"]);
-        return (code, screen);
+        return ["--quiet", "--return", "--command", command, "/dev/null"];
     }
 }

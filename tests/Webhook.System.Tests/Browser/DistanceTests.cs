@@ -1,0 +1,163 @@
+using System.Text;
+using Microsoft.Playwright;
+using Webhook.Messages;
+using static Microsoft.Playwright.Assertions;
+
+namespace Webhook.Tests.Browser;
+
+/// <summary>The customer portal over a connection that is slow, stalls and drops.</summary>
+[Collection(nameof(Browsers))]
+public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium), IDisposable
+{
+    private DistantLink Link => field ??= new DistantLink(Cluster.Nodes[0].Setup.Url);
+
+    private ILocator Dialogs => Window.Page.GetByRole(AriaRole.Dialog);
+
+    private ILocator Token => Window.Labelled("Authorization header");
+
+    public void Dispose() => Link.Dispose();
+
+    [Fact]
+    public async Task A_distant_customer_corrects_the_endpoint_and_replays_an_event_despite_a_dropped_connection()
+    {
+        await Customers.CreateAsync("distant-1", Endpoint.UrlOf("crm"), events: 1);
+        await Customers.SendAsync("distant-1", "lesson-2", new User("7", "Ann Ander", "ann@example.com"), "Fire Safety");
+        await Endpoint.CountAsync(2);
+        Link.RoundTrip = TimeSpan.FromMilliseconds(300);
+        await OpenAsync("distant-1");
+
+        await Button("Settings").ClickAsync();
+        await Window.Labelled("Callback URL").ClickAsync();
+        await PressAsync("End");
+        await TypeAsync("-2");
+        await PressAsync("Tab");
+        await TypeAsync("Bearer 7f3k");
+        await DropAsync(unnoticed: () => TypeAsync("9q2m"), noticed: () => TypeAsync("8x4w"));
+        await PressAsync("Enter");
+        await Window.SaysAsync("Changes saved");
+
+        await Button("Send test").DblClickAsync();
+        await Window.SaysAsync("Test delivered");
+        await Expect(Window.Page.GetByText("Changes saved")).ToHaveCountAsync(0);
+        await Window.LeaveDialogAsync("Close");
+
+        await Window.Page.GetByRole(AriaRole.Searchbox).ClickAsync();
+        await TypeAsync("ann@");
+        await Expect(Window.Page.Locator("url-field.search")).ToHaveAttributeAsync("rendered", "ann@");
+        await Expect(Button("Show event lesson-1")).ToHaveCountAsync(0);
+        await Button("Show event lesson-2").ClickAsync();
+        await Expect(Dialogs.GetByRole(AriaRole.Definition)).ToContainTextAsync(["Ann Ander", "Fire Safety"]);
+        await Window.ShootAsync("event", isWhole: false);
+        await Button("Replay event").DblClickAsync();
+        await Window.SaysAsync("1 event queued for replay");
+
+        await Eventually.TrueAsync(() => Endpoint.Has("crm-2", "lesson-2"), "the event reaches the new URL");
+        var tokens = Endpoint.All.Where(post => post.Subscription == "crm-2").Select(post => post.Headers["Authorization"]);
+        Assert.Equal(["Bearer 7f3k9q2m8x4w", "Bearer 7f3k9q2m8x4w"], tokens);
+    }
+
+    [Fact]
+    public async Task A_choice_and_a_search_survive_a_dropped_connection()
+    {
+        await Customers.CreateAsync("distant-2", Endpoint.UrlOf("well"));
+        await OpenAsync("distant-2");
+        await Window.OpenDialogAsync("Edit filter");
+        await DropAsync(() => Window.Labelled("Passed lessons").CheckAsync());
+        await Window.LeaveDialogAsync("Save");
+        await Window.SaysAsync("Passed and unscored lessons");
+
+        await DropAsync(async () =>
+        {
+            await Window.Page.GetByRole(AriaRole.Searchbox).FillAsync("nobody");
+            await PressAsync("Enter");
+        });
+        await Window.SaysAsync("matches “nobody”");
+    }
+
+    [Fact]
+    public async Task Save_refuses_while_a_file_is_uploading_or_a_secret_is_missing_from_a_draft()
+    {
+        await Customers.CreateAsync("distant-3", Endpoint.UrlOf("well"));
+        await OpenAsync("distant-3");
+        await Window.OpenDialogAsync("Settings");
+        await Token.FillAsync("Bearer half");
+        await Eventually.TrueAsync(() => Window.Page.EvaluateAsync<bool>("sessionStorage.length > 0"), "the draft is stored");
+        await Window.Page.ReloadAsync();
+        await Button("Save").ClickAsync();
+        await Window.SaysAsync("Not saved");
+        await Expect(Token).ToBeEmptyAsync();
+        await Window.ShootAsync("restored-draft", isWhole: false);
+        await Button("Leave blank: Authorization").ClickAsync();
+        await Expect(Dialogs).Not.ToContainTextAsync("Not saved");
+
+        // The browser never finishes reading the file.
+        await Window.Page.EvaluateAsync("() => { Blob.prototype.arrayBuffer = () => new Promise(() => {}); }");
+        await Window.UnfoldAsync("Trusted CA");
+        var file = new FilePayload { Name = "root.crt", MimeType = "text/plain", Buffer = Encoding.ASCII.GetBytes("root") };
+        await Window.Labelled("Upload CA certificate").SetInputFilesAsync(file);
+        await Button("Save").ClickAsync();
+        await Window.SaysAsync("Not saved");
+        await Window.SaysAsync("still uploading");
+        await Window.ShootAsync("uploading", isWhole: false);
+    }
+
+    [Fact]
+    public async Task Tab_stays_in_a_dialog_and_a_late_error_leaves_the_focus_with_the_typist()
+    {
+        await Customers.CreateAsync("distant-4", Endpoint.UrlOf("well"));
+        await OpenAsync("distant-4");
+        await Window.OpenDialogAsync("Settings");
+        await Link.StallAsync(async () =>
+        {
+            await PressAsync("Shift+Tab");
+            await Expect(Button("Save")).ToBeFocusedAsync();
+            await PressAsync("Tab");
+            await PressAsync("ControlOrMeta+A");
+            await TypeAsync("ftp://a");
+            await PressAsync("Enter");
+            await Token.ClickAsync();
+        });
+        await Window.SaysAsync("Not saved");
+        await Expect(Token).ToBeFocusedAsync();
+        Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task A_repeated_press_acts_once_unless_the_button_is_meant_to_repeat()
+    {
+        await Customers.CreateAsync("distant-5", Endpoint.UrlOf("well"));
+        await OpenAsync("distant-5");
+        await Button("Settings").FocusAsync();
+        await Link.StallAsync(() => Window.Page.Keyboard.TypeAsync("\n\n"));
+        await Window.UnfoldAsync("Custom headers");
+        await Link.StallAsync(() => Button("Add header").DblClickAsync());
+        await Expect(Window.Labelled("Header name")).ToHaveCountAsync(2);
+        await Expect(Dialogs).ToHaveCountAsync(1);
+    }
+
+    private ILocator Button(string name) => Window.By(AriaRole.Button, name);
+
+    private Task PressAsync(string key) => Window.Page.Keyboard.PressAsync(key);
+
+    private Task TypeAsync(string text) => Window.Page.Keyboard.TypeAsync(text, new() { Delay = 80 });
+
+    private async Task OpenAsync(string id)
+    {
+        await Window.Page.GotoAsync(Link.Url + await Customers.LinkAsync(id));
+        await Button("Open portal").ClickAsync();
+        await Button("Settings").WaitForAsync();
+    }
+
+    /// <summary>Loses the connection, acts before and after the page has noticed that, and waits for the reconnection.</summary>
+    private async Task DropAsync(Func<Task> unnoticed, Func<Task>? noticed = null)
+    {
+        await Link.StallAsync(async () =>
+        {
+            await unnoticed();
+            Link.Drop();
+            await Window.SaysAsync("Connection lost");
+            await (noticed?.Invoke() ?? Task.CompletedTask);
+        });
+        await Expect(Window.Page.GetByText("Connection lost")).ToBeHiddenAsync();
+    }
+}

@@ -74,9 +74,11 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
     {
         using var folder = new TempFolder();
         var setups = Plan(2, NodeDatabase.Sqlite(folder.File));
-        await using var leader = await ApiNode.StartAsync(folder, AddObservingPhase, [.. setups[0].Arguments(folder.Path)]);
+        // The leader joins last, because the oldest member would wait for its singletons' hand-off anyway.
+        setups = setups.ConvertAll(setup => setup with { SeedNodes = [setups[1].ContactPoint] });
         await using var other = new LocalNode(setups[1]);
         await other.StartAsync();
+        await using var leader = await ApiNode.StartAsync(folder, AddObservingPhase, [.. setups[0].Arguments(folder.Path)]);
         await AwaitMembersAsync(other, 2);
         var view = Akka.Cluster.Cluster.Get(other.Services.GetRequiredService<ActorSystem>());
         var shutdown = CoordinatedShutdown.Get(leader.System);
@@ -87,7 +89,17 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
             return Task.FromResult(Akka.Done.Instance);
         });
 
-        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
+        var membership = (IInternalActorRef)await view.System.ActorSelection("/system/cluster/core/daemon")
+            .ResolveOne(TimeSpan.FromSeconds(30));
+
+        var exited = shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
+        await Eventually.TrueAsync(
+            () => exited.IsCompleted || view.State.Members[0].Status != MemberStatus.Up, "the leader is leaving");
+        // The other member stalls for long enough that a leader which did not wait would exit first.
+        membership.Suspend();
+        await Task.WhenAny(exited, Task.Delay(TimeSpan.FromSeconds(2)));
+        membership.Resume();
+        await exited;
 
         Assert.Equal([MemberStatus.Exiting, MemberStatus.Up], seen);
 

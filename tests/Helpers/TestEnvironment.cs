@@ -30,14 +30,6 @@ internal static class TestEnvironment
         }
     }
 
-    /// <summary>Most processes that tests start live for seconds, which is too short for optimized code to pay off.</summary>
-    [ModuleInitializer]
-    internal static void StartProcessesUnoptimized()
-    {
-        Environment.SetEnvironmentVariable("DOTNET_TieredCompilation", "0");
-        Environment.SetEnvironmentVariable("DOTNET_JITMinOpts", "1");
-    }
-
     private static bool IsSetting(string name) =>
         SettingPrefixes.Any(prefix => name.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
 

@@ -217,6 +217,13 @@ public sealed class DeliveryStatusTests
     }
 
     [Fact]
+    public void The_endpoint_is_not_blamed_for_a_backlog_that_is_waiting_for_its_turn()
+    {
+        var view = View(Phase.Idle) with { Undelivered = 900, OldestQueuedAt = Now.AddHours(-3), NextDueAt = Now.AddHours(-1) };
+        Assert.Contains("platform is busy", Lead(view, []).Explanation, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_waiting_status_explains_what_follows_the_last_retry()
     {
         var waiting = View(Phase.Waiting) with { Undelivered = 1, Retry = new RetryView(2, 3, Now.AddMinutes(5), "HTTP 500 Internal Server Error.") };

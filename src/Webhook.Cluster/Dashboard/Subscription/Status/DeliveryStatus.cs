@@ -141,6 +141,11 @@ public sealed record DeliveryStatus(
             {
                 Next = EventReasons.Next(EventFilter.Deferred, view, policy),
             },
+            ProblemKind.Behind when view.NextDueAt < now - policy.Interval => entry with
+            {
+                Explanation = "The platform is busy, and will deliver this queue when its turn comes.",
+                Remedy = Remedy.ViewQueue,
+            },
             ProblemKind.Behind => entry with
             {
                 Explanation = "The endpoint is working, but has not caught up with the queue.",

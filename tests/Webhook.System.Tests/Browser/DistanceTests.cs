@@ -99,6 +99,53 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
         await Window.SaysAsync("Not saved");
         await Window.SaysAsync("still uploading");
         await Window.ShootAsync("uploading", isWhole: false);
+
+        await Window.SaysAsync("was interrupted");
+        await Expect(Window.Labelled("Upload CA certificate")).ToBeEnabledAsync();
+    }
+
+    [Fact]
+    public async Task A_replay_range_stays_as_typed_and_an_incomplete_end_is_refused()
+    {
+        await Customers.CreateAsync("distant-6", Endpoint.UrlOf("well"), events: 1);
+        await Endpoint.CountAsync(1);
+        await OpenAsync("distant-6");
+        await Window.OpenDialogAsync("Replay time range …");
+        await Expect(Button("Replay 1 event")).ToBeEnabledAsync();
+        Link.RoundTrip = TimeSpan.FromMilliseconds(300);
+
+        await Window.Labelled("From").FocusAsync();
+        await TypeAsync("11112020");
+        await Expect(Button("Replay 1 event")).ToBeEnabledAsync();
+        await Expect(Window.Labelled("From")).ToHaveValueAsync("2020-11-11T12:00");
+
+        await Window.Labelled("To (optional)").FocusAsync();
+        await TypeAsync("12122020");
+        await Button("Replay 1 event").PressAsync("Enter");
+        await Expect(Window.Labelled("To (optional)")).ToBeFocusedAsync();
+        await Window.SaysAsync("complete date and time");
+        await Window.ShootAsync("replay-range", isWhole: false);
+    }
+
+    [Fact]
+    public async Task A_ticked_lesson_does_not_overwrite_an_id_that_is_being_typed()
+    {
+        await Customers.CreateAsync("distant-7", Endpoint.UrlOf("well"), events: 1);
+        await OpenAsync("distant-7");
+        await Window.OpenDialogAsync("Edit filter");
+        await Window.Labelled("Selected lessons").CheckAsync();
+        var lesson = Dialogs.GetByRole(AriaRole.Checkbox);
+        var id = await lesson.GetAttributeAsync("data-lesson");
+
+        await Link.StallAsync(async () =>
+        {
+            await lesson.ClickAsync();
+            await Window.Labelled("Lesson IDs").PressAsync("End");
+            await TypeAsync(", 555");
+        });
+
+        await Window.LeaveDialogAsync("Save");
+        await Window.SaysAsync($"Lessons {id}, 555");
     }
 
     [Fact]

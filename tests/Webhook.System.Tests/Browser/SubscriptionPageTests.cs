@@ -85,7 +85,12 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.GoAsync("/subscriptions/page-4");
         await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Authorization header").FillAsync("Bearer of-this-test");
-        await Window.Labelled("Max concurrent requests").FillAsync("4");
+        await Window.Labelled("Max concurrent requests").FillAsync("2.5");
+        await Window.Page.Keyboard.PressAsync("Enter");
+        await Window.SaysAsync("whole number");
+        await Window.Labelled("Max concurrent requests").FillAsync("3");
+        await Window.Page.Keyboard.PressAsync("ArrowUp");
+        Assert.Equal("4", await Window.Labelled("Max concurrent requests").InputValueAsync());
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Window.Page.GetByText("Credentials and details").ClickAsync();
         await Window.SaysAsync("Set (hidden)");

@@ -91,9 +91,6 @@ internal sealed partial class FilterForm
         Kind = kind;
     }
 
-    public void SetLesson(string id, bool isSelected) =>
-        Lessons = string.Join(", ", isSelected ? LessonIds.Union([id]) : LessonIds.Except([id]));
-
     private static string ReadLessons(string expression)
     {
         try

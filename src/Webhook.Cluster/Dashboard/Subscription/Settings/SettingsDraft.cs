@@ -13,7 +13,7 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <param name="MaxInFlight">The maximum number of concurrent requests.</param>
 public sealed record SettingsDraft(
     string? CallbackUrl, HeaderDraft Authorization, IReadOnlyList<HeaderDraft> Headers, string? Transformation,
-    string? ContactEmail, int? MaxInFlight)
+    string? ContactEmail, string? MaxInFlight)
 {
     /// <summary>The OAuth fields; null if unedited.</summary>
     public OAuthDraft? OAuth { get; init; }

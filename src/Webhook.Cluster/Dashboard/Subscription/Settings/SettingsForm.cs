@@ -23,7 +23,9 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     public string ContactEmail { get; set; } = view.ContactEmail ?? "";
 
-    public int MaxInFlight { get; set; } = view.MaxInFlight;
+    public string MaxInFlight { get; set; } = $"{view.MaxInFlight}";
+
+    private int? ParsedMaxInFlight => int.TryParse(MaxInFlight, out var number) ? number : null;
 
     /// <summary>A change that contains only the edited fields.</summary>
     public SettingsChange Change => SettingsChange.None with
@@ -40,7 +42,7 @@ internal sealed class SettingsForm(SubscriptionView view)
             : default(Optional<HeaderCollection>),
         Transformation = IfEdited(Transformation, view.Transformation),
         ContactEmail = IfEdited(ContactEmail, view.ContactEmail),
-        MaxInFlight = MaxInFlight == view.MaxInFlight ? default : new Optional<int?>(true, MaxInFlight),
+        MaxInFlight = ParsedMaxInFlight == view.MaxInFlight ? default : new Optional<int?>(true, ParsedMaxInFlight),
     };
 
     /// <summary>A warning about a likely mistake in the URL, or null.</summary>
@@ -52,7 +54,8 @@ internal sealed class SettingsForm(SubscriptionView view)
         ?? Invalid("oauth.client_secret", OAuth.IsUsed ? OAuth.ClientSecret.Problem : null)
         ?? Invalid("headers", FindHeaderProblem())
         ?? Invalid("client_certificate", ClientCertificate.Problem)
-        ?? Invalid("trusted_ca", TrustedCa.Problem);
+        ?? Invalid("trusted_ca", TrustedCa.Problem)
+        ?? Invalid("max_in_flight", ParsedMaxInFlight is null ? "Enter a whole number." : null);
 
     /// <summary>The current input as a draft.</summary>
     public SettingsDraft Draft =>
@@ -62,7 +65,7 @@ internal sealed class SettingsForm(SubscriptionView view)
             [.. Headers.Select(header => header.Draft)],
             IfEdited(Transformation, view.Transformation).Value,
             IfEdited(ContactEmail, view.ContactEmail).Value,
-            MaxInFlight == view.MaxInFlight ? null : MaxInFlight)
+            ParsedMaxInFlight == view.MaxInFlight ? null : MaxInFlight)
         {
             OAuth = OAuth.Change.IsGiven || OAuth.ClientSecret.IsUndecided ? OAuth.Draft : null,
             EditsClientCertificate = ClientCertificate.IsEdited,

@@ -142,8 +142,8 @@ internal sealed class PendingReceipts : IDisposable
 }
 
 /// <summary>One event's wait for its receipt. Dispose it to unregister the event.</summary>
-internal sealed class PendingReceipt(PendingReceipts all, RenderedEvent rendered)
-    : IDisposable, INoSerializationVerificationNeeded
+/// <remarks>Must implement none of Akka's interfaces, because an HTTP sender never loads Akka.</remarks>
+internal sealed class PendingReceipt(PendingReceipts all, RenderedEvent rendered) : IDisposable
 {
     private volatile TaskCompletionSource<Receipt?> _receipt = NewSource();
     private long _dueAt = long.MaxValue;

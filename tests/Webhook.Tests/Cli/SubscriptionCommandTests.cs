@@ -75,7 +75,11 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var node = shared.Node;
-        string[] set = ["subscription", "set", "from-file", "--url", node.Http.BaseAddress!.ToString(), "--callback-url", endpoint.Url, "--authorization", "-"];
+        string[] set =
+        [
+            "subscription", "set", "from-file", "--url", node.Http.BaseAddress!.ToString(), "--callback-url", endpoint.Url,
+            "--authorization", "-",
+        ];
         Assert.Equal(0, (await CommandRunner.RunWithInputAsync("\uFEFFBearer abc\r\n", set)).Code);
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/from-file/test");
         Assert.Equal("Bearer abc", Assert.Single(endpoint.All).Headers["Authorization"]);
@@ -91,16 +95,23 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
         string[] url = ["--url", node.Http.BaseAddress!.ToString()];
         var (code, output, error) = await CommandRunner.RunWithInputAsync(
             "hush-1\nhush-2\n{name: user.name,\n id: user.id}\n",
-            ["subscription", "set", "cli-shaped", "--callback-url", endpoint.Url, "--header", "X-Api-Key", "--header", "X-Other", "--header", "X-Tenant: 5", "--transformation", "-", .. url]);
+            [
+                "subscription", "set", "cli-shaped", "--callback-url", endpoint.Url, "--header", "X-Api-Key",
+                "--header", "X-Other", "--header", "X-Tenant: 5", "--transformation", "-", .. url,
+            ]);
         Assert.True(code == 0, error);
         Assert.Matches("headers_set +X-Api-Key, X-Other, X-Tenant", output);
         Assert.DoesNotContain("hush", output, StringComparison.Ordinal);
-        Assert.Matches("headers_set +X-Api-Key, X-Tenant", await OkAsync(node, "subscription", "set", "cli-shaped", "--header", "X-Other:", "--contact-email", "webhooks@example.com"));
+        Assert.Matches(
+            "headers_set +X-Api-Key, X-Tenant",
+            await OkAsync(
+                node, "subscription", "set", "cli-shaped", "--header", "X-Other:", "--contact-email", "webhooks@example.com"));
         await OkAsync(node, "subscription", "test", "cli-shaped");
         var post = Assert.Single(endpoint.All);
         Assert.Equal(("hush-1", "5", """{"name":"Sample Sampleson","id":"1"}"""), (post.Headers["X-Api-Key"], post.Headers["X-Tenant"], System.Text.Encoding.UTF8.GetString(post.Body)));
 
-        Assert.Matches("\"id\": \"1\"", await OkAsync(node, "subscription", "preview", "cli-shaped", "--transformation", "{id: user.id}"));
+        Assert.Matches(
+            "\"id\": \"1\"", await OkAsync(node, "subscription", "preview", "cli-shaped", "--transformation", "{id: user.id}"));
         await FailsAsync(node, "Character 8: ", "subscription", "preview", "cli-shaped", "--transformation", "user.id)");
         Assert.Matches("secret +whsec_", await OkAsync(node, "subscription", "secret", "cli-shaped"));
     }
@@ -109,8 +120,12 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
     public async Task Setting_a_URL_that_can_only_fail_prints_a_warning()
     {
         var node = shared.Node;
-        Assert.Matches(@"warning +.*169\.254\.169\.254.* Webhook:Delivery:AllowedNetworks\.", await OkAsync(node, "subscription", "set", "cli-warn-1", "--callback-url", "http://169.254.169.254/latest"));
-        Assert.DoesNotContain("warning", await OkAsync(node, "subscription", "set", "cli-warn-2", "--callback-url", "https://example.com/hook"), StringComparison.Ordinal);
+        Assert.Matches(
+            @"warning +.*169\.254\.169\.254.* Webhook:Delivery:AllowedNetworks\.",
+            await OkAsync(node, "subscription", "set", "cli-warn-1", "--callback-url", "http://169.254.169.254/latest"));
+        Assert.DoesNotContain(
+            "warning", await OkAsync(node, "subscription", "set", "cli-warn-2", "--callback-url", "https://example.com/hook"),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -44,11 +44,13 @@ public sealed class OtlpExportTests
     }
 
     [Fact]
-    public async Task Unresponsive_collector_delays_shutdown_by_only_seconds()
+    public async Task Shutdown_does_not_wait_for_an_unresponsive_collector()
     {
         using var receiver = new TcpListener(IPAddress.Loopback, 0);
         receiver.Start();
-        var node = Node($"http://{receiver.LocalEndpoint}", "OTEL_EXPORTER_OTLP_ENDPOINT=/", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf");
+        var node = Node(
+            $"http://{receiver.LocalEndpoint}", "OTEL_EXPORTER_OTLP_ENDPOINT=/", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
+            "OTEL_EXPORTER_OTLP_TIMEOUT=600000");
         _ = (node.GetRequiredService<MeterProvider>(), node.GetRequiredService<TracerProvider>());
         node.GetRequiredService<WebhookMeter>().JournalFailed();
         node.GetRequiredService<ILogger<OtlpExportTests>>().LogWarning("A line.");
@@ -57,12 +59,15 @@ public sealed class OtlpExportTests
             source.StartActivity("webhook post")?.Dispose();
         }
 
-        // With their default timeouts, the three exporters would take 15 s.
         await Task.Run(async () =>
         {
             await TelemetrySetup.ShutDownAsync(node);
+            // A provider that was still running would wait ten minutes here.
+            Assert.False(node.GetRequiredService<MeterProvider>().Shutdown());
+            Assert.False(node.GetRequiredService<TracerProvider>().Shutdown());
+            Assert.False(node.GetRequiredService<LoggerProvider>().Shutdown());
             await node.DisposeAsync();
-        }).WaitAsync(TimeSpan.FromSeconds(10));
+        }).WaitAsync(TimeSpan.FromMinutes(1));
     }
 
     private static ServiceProvider Node(string receiver, params string[] variables)

@@ -24,7 +24,8 @@ internal static class HostileSystem
     /// <summary>A system whose <see cref="Raw"/> messages claim to come from the serializer <paramref name="identifier"/>.</summary>
     public static ActorSystem Claiming(int identifier) => ActorSystem.Create("hostile", ActorSystemSetup.Create(
         BootstrapSetup.Create().WithConfig(Remote),
-        SerializationSetup.Create(system => [SerializerDetails.Create("raw", new RawSerializer(system, identifier), [typeof(Raw)])])))
+        SerializationSetup.Create(system =>
+            [SerializerDetails.Create("raw", new RawSerializer(system, identifier), [typeof(Raw)])])))
         .ReleaseOnTermination();
 
     /// <summary>A system with Akka's own serializers; with TLS when it is given.</summary>

@@ -138,6 +138,7 @@ internal sealed class ChaosRun(ChaosSettings settings)
                 ChaosSettings.Timeout)
             {
                 ResentFromMemory = [.. fleet.Nodes.SelectMany(n => n.ReadResentFromMemory())],
+                ShardRestarts = [.. fleet.Nodes.SelectMany(n => n.ReadShardRestarts())],
             });
             IReadOnlyList<string> failures = [.. Verdict.Failures(findings, settings.Limits), .. faults.Failures, .. drain.Failures, .. await readiness.StopAsync()];
             ReportTable.Print(findings, failures);

@@ -33,6 +33,8 @@ internal sealed class SupervisedNode(int index, NodeSetup setup, Progress progre
 
     public IEnumerable<LoggedTimeout> ReadTimeouts() => ReadLog().Select(LoggedTimeout.Parse).OfType<LoggedTimeout>();
 
+    public IEnumerable<ShardRestart> ReadShardRestarts() => ReadLog().Select(ShardRestart.Parse).OfType<ShardRestart>();
+
     /// <summary>The subscriptions whose lost events this node resent, because another node had continued their history.</summary>
     public IEnumerable<string> ReadResentFromMemory() => ReadLog()
         .Where(line => line.EndsWith(" lost events from memory", StringComparison.Ordinal))

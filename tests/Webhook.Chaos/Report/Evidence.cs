@@ -32,6 +32,8 @@ internal sealed record Evidence(
     /// <summary>The subscriptions for which a node logged that it resent lost events from memory.</summary>
     public IReadOnlyCollection<string> ResentFromMemory { get; init; } = [];
 
+    public IReadOnlyCollection<ShardRestart> ShardRestarts { get; init; } = [];
+
     /// <summary>The timeouts that no endpoint caused.</summary>
     public IReadOnlyList<LoggedTimeout> UnplannedTimeouts { get; } =
     [

@@ -1,3 +1,4 @@
+using Webhook.Chaos.Endpoints;
 using Webhook.Chaos.Faults;
 
 namespace Webhook.Chaos.Report;
@@ -8,13 +9,19 @@ internal readonly record struct EventKey(string Subscription, string EventId)
 }
 
 /// <summary>A repeated delivery and its possible causes.</summary>
-/// <param name="Event">The event.</param>
+/// <param name="Previous">The delivery that was repeated.</param>
 /// <param name="Fault">The index of the fault that explains it; null if none does.</param>
 /// <param name="AfterTimeout">Whether the previous delivery timed out on the node.</param>
 /// <param name="AfterUnplannedExit">Whether the node that made the previous delivery exited soon afterwards.</param>
-internal sealed record DuplicateDelivery(EventKey Event, int? Fault, bool AfterTimeout, bool AfterUnplannedExit)
+/// <param name="AfterShardRestart">Whether the subscription's shard restarted around the previous delivery.</param>
+internal sealed record DuplicateDelivery(
+    Arrival Previous, int? Fault, bool AfterTimeout, bool AfterUnplannedExit, bool AfterShardRestart)
 {
-    public bool Explained => Fault is not null || AfterTimeout || AfterUnplannedExit;
+    public EventKey Event => Reconciliation.KeyOf(Previous);
+
+    public bool Explained => Fault is not null || AfterTimeout || AfterUnplannedExit || AfterShardRestart;
+
+    public override string ToString() => $"{Event} (delivered by {Previous.Caller} at {Previous.At:HH:mm:ss.f})";
 }
 
 /// <summary>The effects of one fault.</summary>
@@ -80,6 +87,8 @@ internal sealed record Findings
     public required IReadOnlyCollection<UnplannedExit> UnplannedExits { get; init; }
 
     public required int UnplannedTimeouts { get; init; }
+
+    public required int ShardRestarts { get; init; }
 
     public required IReadOnlyList<FaultFinding> Faults { get; init; }
 

@@ -15,7 +15,7 @@ internal static class Lateness
     public static IReadOnlyList<TimeSpan> Measure(Evidence evidence) =>
         [.. Retries(evidence).Select(r => r.Next.At > r.Due ? r.Next.At - r.Due : TimeSpan.Zero)];
 
-    /// <summary>Finds early retries, except near a fault, an unplanned exit or an unplanned timeout.</summary>
+    /// <summary>Finds early retries, except near a fault, an unplanned exit, a shard restart or an unplanned timeout.</summary>
     public static IReadOnlyList<EventKey> FindEarly(Evidence evidence) =>
         [.. Retries(evidence).Where(r => r.Next.At < r.Earliest && !WasDisturbed(evidence, r.Failed, r.Next)).Select(r => Reconciliation.KeyOf(r.Next))];
 
@@ -25,6 +25,7 @@ internal static class Lateness
         return evidence.Faults.Any(f => (f.HitSenderOf(failed) || f.Subscriptions.Contains(failed.Subscription))
                 && f.Began <= to && f.AffectsUntil + Duplicates.ExitTime >= from)
             || evidence.UnplannedExits.Any(e => e.At >= from && e.At - Duplicates.ExitTime <= to)
+            || evidence.ShardRestarts.Any(restart => restart.Interrupted(failed.Subscription, failed.At, next.At))
             || evidence.UnplannedTimeouts.Any(t => t.IsNear(failed, evidence.Timeout));
     }
 

@@ -53,6 +53,7 @@ internal static class Reconciliation
             DeletedRecords = evidence.DeletedRecords,
             UnplannedExits = evidence.UnplannedExits,
             UnplannedTimeouts = evidence.UnplannedTimeouts.Count,
+            ShardRestarts = evidence.ShardRestarts.Count,
             Faults = [.. evidence.Faults.Select((_, i) => FaultFindings.Create(evidence, i, duplicates))],
             WorstLateness = lateness.Count == 0 ? null : lateness.Max(),
             Retries = lateness.Count,

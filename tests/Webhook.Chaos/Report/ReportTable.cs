@@ -26,6 +26,7 @@ internal static class ReportTable
         table.AddRow("Sender failures", $"{findings.SenderFailures.Values.Sum()}", "0");
         table.AddRow("Unplanned exits", $"{findings.UnplannedExits.Count}", "");
         table.AddRow("Unplanned timeouts", $"{findings.UnplannedTimeouts}", "");
+        table.AddRow("Shard restarts", $"{findings.ShardRestarts}", "");
         table.AddRow("Records lost in failovers and restores", $"{findings.Faults.Sum(f => f.Fault.LostRecords)}", "");
         table.AddRow("Events recovered by resending", $"{findings.Recovered}", "");
         table.AddRow("Records deleted by retention", $"{findings.DeletedRecords}", "");

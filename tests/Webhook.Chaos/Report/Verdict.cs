@@ -14,7 +14,7 @@ internal static class Verdict
         CheckNone("Stranded events", findings.Stranded);
         CheckNone("Forgotten subscriptions", findings.Forgotten);
         CheckNone("Events out of order", findings.OutOfOrder);
-        CheckNone("Unexplained duplicates", [.. findings.Duplicates.Where(d => !d.Explained).Select(d => d.Event)]);
+        CheckNone("Unexplained duplicates", [.. findings.Duplicates.Where(d => !d.Explained)]);
         CheckNone("Corrupted requests", findings.Corrupted);
         CheckNone("Early retries", findings.Early);
         CheckNone("Actors with a second writer", findings.SecondWriters);

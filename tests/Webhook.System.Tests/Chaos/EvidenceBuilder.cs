@@ -17,6 +17,7 @@ internal sealed class EvidenceBuilder
     private readonly List<FaultRecord> _faults = [];
     private readonly List<UnplannedExit> _unplannedExits = [];
     private readonly List<LoggedTimeout> _timeouts = [];
+    private readonly List<ShardRestart> _shardRestarts = [];
     private readonly List<HeldEvent> _held = [];
     private readonly List<string> _secondWriters = [];
 
@@ -29,6 +30,7 @@ internal sealed class EvidenceBuilder
         Interval: TimeSpan.FromSeconds(5), Retries: 3, Timeout: TimeSpan.FromSeconds(5))
     {
         ResentFromMemory = ResentFromMemory,
+        ShardRestarts = _shardRestarts,
     });
 
     public IReadOnlyList<string> Failures(ScenarioLimits? limits = null) => Verdict.Failures(Findings, limits ?? new());
@@ -86,6 +88,15 @@ internal sealed class EvidenceBuilder
     {
         _timeouts.Add(LoggedTimeout.Parse(
             $"{At(second).UtcDateTime:O} info: DeliveryLog[1] Subscription {subscription}: event {LedgerEntry.IdOf(number)} Failed: Timed out after 5 s")!);
+        return this;
+    }
+
+    public EvidenceBuilder RestartsShardOf(string subscription, double second)
+    {
+        var shard = $"akka.tcp://webhook@{Host}:1/system/sharding/subscription/{DirectSubscriptions.ShardOf(subscription)}";
+        _shardRestarts.Add(ShardRestart.Parse(
+            $"{At(second).UtcDateTime:O} fail: Akka.Actor.ActorSystem[0] [ERROR][Thread 0016][{shard}] "
+                + "subscription: Remember entity store did not respond, restarting shard")!);
         return this;
     }
 

@@ -72,6 +72,19 @@ public sealed class FaultFindingTests
     }
 
     [Theory]
+    [InlineData(25, Healthy, true)]
+    [InlineData(17, Healthy, false)]
+    [InlineData(33, Healthy, false)]
+    [InlineData(25, Slow, false)]
+    public void A_duplicate_is_explained_only_by_a_restart_of_its_own_shard_around_the_first_delivery(
+        double restarted, string subscription, bool explained)
+    {
+        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(20, Healthy, 0).Arrives(35, Healthy, 0)
+            .RestartsShardOf(subscription, restarted);
+        Assert.Equal(explained, run.Failures().Count == 0);
+    }
+
+    [Theory]
     [InlineData(35, true)]
     [InlineData(65, false)]
     public void An_overlapping_fault_explains_duplicates_until_the_cluster_has_healed(double first, bool explained)

@@ -44,9 +44,24 @@ internal static class PortCheck
         }
     }
 
-    /// <summary>Remoting tries only the last IPv4 address of a name.</summary>
-    private static async Task<IPAddress?> ResolveAsync(string host, CancellationToken cancellation) =>
-        IPAddress.TryParse(host, out var address)
-            ? address
-            : (await Dns.GetHostAddressesAsync(host, AddressFamily.InterNetwork, cancellation)).LastOrDefault();
+    /// <summary>
+    /// The only one of a name's addresses that remoting tries: the first IPv4 address, preferring those that are not link-local.
+    /// </summary>
+    internal static IPAddress? ChooseAddress(IEnumerable<IPAddress> addresses)
+    {
+        var candidates = addresses.Where(address => address.AddressFamily == AddressFamily.InterNetwork).ToList();
+        return candidates.Find(address => address.GetAddressBytes() is not [169, 254, ..]) ?? candidates.FirstOrDefault();
+    }
+
+    private static async Task<IPAddress?> ResolveAsync(string host, CancellationToken cancellation)
+    {
+        if (IPAddress.TryParse(host, out var address))
+        {
+            return address;
+        }
+
+        // Use the same lookup as remoting, so that the addresses come in the same order.
+        var entry = await Dns.GetHostEntryAsync(host, cancellation);
+        return ChooseAddress(entry.AddressList);
+    }
 }

@@ -8,8 +8,10 @@ namespace Webhook.Tests.Clustering;
 /// <summary>A node with a network fault stays out of the cluster, and says what to fix.</summary>
 public sealed class ReachabilityTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
-    [Fact]
-    public async Task Node_stays_out_until_it_reaches_every_member()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Node_stays_out_until_it_reaches_every_member_or_the_hidden_member_is_stopped(bool stopsMember)
     {
         var setups = Plan(3, await postgres.NewDatabaseAsync());
         await using var seed = new LocalNode(setups[0]);
@@ -23,9 +25,17 @@ public sealed class ReachabilityTests(SharedPostgres postgres) : IClassFixture<S
 
         await StaysOutAsync(added, $"not replying to this node: {hidden.ContactPoint}.");
         Assert.True(await seed.HasMembersAsync(2));
-        firewall.IsCut = false;
+        if (stopsMember)
+        {
+            await hidden.StopAsync();
+        }
+        else
+        {
+            firewall.IsCut = false;
+        }
+
         await starting;
-        await AwaitMembersAsync(seed, 3);
+        await AwaitMembersAsync(seed, stopsMember ? 2 : 3);
     }
 
     [Fact]
@@ -84,7 +94,8 @@ public sealed class ReachabilityTests(SharedPostgres postgres) : IClassFixture<S
         async () => node.Output.Contains(reason, StringComparison.Ordinal)
             && await ReadProblemAsync(node) is { } problem
             && problem.Contains(reason, StringComparison.Ordinal)
-            && problem.Contains("firewall", StringComparison.Ordinal),
+            && problem.Contains("firewall", StringComparison.Ordinal)
+            && problem.Contains("stopping that member", StringComparison.Ordinal),
         () => $"the log and readiness say \"{reason}\"; {node.Output}",
         seconds: 60);
 

@@ -51,6 +51,11 @@ public enum JoinObstacle
 /// <summary>Explains in the health check and the log why this node has not joined a cluster.</summary>
 public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> log)
 {
+    /// <summary>A member that is not ready may hold the only copy of accepted events.</summary>
+    private const string BrokenMemberAdvice =
+        "If the fault is on a member's machine and you cannot fix it, stopping that member lets this node join. Stop the member "
+            + "only if it is ready.";
+
     /// <summary>
     /// How long an obstacle must last before it is logged. Every normal startup hits several obstacles briefly.
     /// </summary>
@@ -95,11 +100,13 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
         JoinObstacle.MembersNotReplying =>
             $"These members are running, but are not replying to this node: {finding.Names}. Check that the firewall allows "
                 + $"TCP port {finding.Ports} between all nodes in both directions, that each name resolves to the right "
-                + "address on every node, and that all nodes trust the same CA (Webhook:Remoting:Tls).",
+                + "address on every node, and that all nodes trust the same CA (Webhook:Remoting:Tls). "
+                + BrokenMemberAdvice,
         JoinObstacle.PortClosed =>
             $"These members have not been able to connect to this node at {finding.OwnName}: {finding.Names}. Check that the "
                 + "firewall allows this TCP port from all nodes, and that this node's name resolves to this machine on every "
-                + "node. If the address is wrong, correct Webhook:Remoting:PublicHostName or PublicNetwork.",
+                + "node. If the address is wrong, correct Webhook:Remoting:PublicHostName or PublicNetwork. "
+                + BrokenMemberAdvice,
         JoinObstacle.AwaitingHeartbeats => $"Waiting a few seconds to see whether these members are running: {finding.Names}.",
         JoinObstacle.NotAdmitted =>
             "Other nodes are using this database, but none has admitted this node yet. If this persists, check that each node "

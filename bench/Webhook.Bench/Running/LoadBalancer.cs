@@ -40,7 +40,7 @@ internal sealed partial class LoadBalancer : IAsyncDisposable
                 fastcgi_temp_path fastcgi;
                 uwsgi_temp_path uwsgi;
                 scgi_temp_path scgi;
-                {{MapDirective().Match(sample).Value}}
+                {{string.Join('\n', MapDirective().Matches(sample).Select(map => map.Value))}}
                 {{string.Join('\n', servers)}}
             }
             """);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.RegularExpressions;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests;
@@ -54,7 +55,6 @@ internal sealed class ProxyServer : IAsyncDisposable
                     fastcgi_temp_path {{folder}}/fastcgi;
                     uwsgi_temp_path {{folder}}/uwsgi;
                     scgi_temp_path {{folder}}/scgi;
-                    map $http_upgrade $connection_upgrade { default upgrade; "" ""; }
                     {{upstream}}
                     server {
                         listen 127.0.0.1:{{port}} ssl;
@@ -67,9 +67,12 @@ internal sealed class ProxyServer : IAsyncDisposable
         },
         file => ["-e", "stderr", "-c", file]);
 
-    /// <summary>The upstream blocks that the manual's nginx sample needs.</summary>
-    public static string SampleUpstreams(string servers) =>
-        $"upstream webhook {{ {servers} }} upstream webhook-fallback {{ {servers} }}";
+    /// <summary>The maps and upstreams that the manual adds to the http block, with <paramref name="servers"/>.</summary>
+    public static string SampleUpstreams(string servers)
+    {
+        var lines = Regex.Match(Repository.Read("docs", "reverse-proxy.md"), "```nginx\n( *map [^`]+)```").Groups[1].Value;
+        return Regex.Replace(lines, "ip_hash;[^}]+", servers);
+    }
 
     /// <summary>Starts Apache with TLS. Unlike nginx, it can renegotiate. Every path returns 200, unless <paramref name="directives"/> prevent it.</summary>
     public static Task<ProxyServer> StartApacheAsync(string directives) => StartAsync(

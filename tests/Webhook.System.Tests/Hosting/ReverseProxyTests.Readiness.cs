@@ -1,5 +1,7 @@
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -14,11 +16,16 @@ public sealed partial class ReverseProxyTests
     [InlineData("/v1/events")]
     [InlineData("/v1/subscriptions/customer-1/events")]
     [InlineData("/v1/outboxes/lessons/checkpoint")]
+    [InlineData("/webhooks/v1/events")]
+    [InlineData("/webhooks/v1/subscriptions/customer-1/events")]
     public async Task Sender_leaves_a_node_that_is_not_ready(string path)
     {
         await using var first = await StubNode.StartAsync();
         await using var second = await StubNode.StartAsync();
-        await using var proxy = await ProxyAsync($"ip_hash; server {first.Authority}; server {second.Authority};", BePatient);
+        var isUnderPath = path.StartsWith("/webhooks/", StringComparison.Ordinal);
+        await using var proxy = await ProxyAsync(
+            $"ip_hash; server {first.Authority}; server {second.Authority};",
+            sample => BePatient(isUnderPath ? UnderPath(sample) : sample));
         using var sender = Browser(proxy);
         await PostAsync(sender, path);
         (first.Requests == 1 ? first : second).IsReady = false;
@@ -41,6 +48,27 @@ public sealed partial class ReverseProxyTests
         {
             Assert.Equal($"POST https://127.0.0.1:{proxy.Port}{path} body", await PostAsync(browser, path));
         }
+    }
+
+    /// <summary>HTTP/3 has no <c>Host</c> header. Debian's nginx lacks HTTP/3, but HTTP/1.0 can omit that header too.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Node_gets_the_host_of_a_request_without_a_Host_header(bool isReady)
+    {
+        const string url = "https://webhooks.example.com/v1/cluster";
+        await using var node = await StubNode.StartAsync();
+        node.IsReady = isReady;
+        await using var proxy = await ProxyAsync($"server {node.Authority}; server 127.0.0.1:{Ports.Free()} backup;", BePatient);
+        using var connection = new TcpClient();
+        await connection.ConnectAsync(IPAddress.Loopback, proxy.Port);
+        await using var stream = new SslStream(connection.GetStream(), false, (_, certificate, _, _) => certificate is not null);
+        await stream.AuthenticateAsClientAsync("webhooks.example.com");
+
+        await stream.WriteAsync(Encoding.ASCII.GetBytes($"GET {url} HTTP/1.0\r\n\r\n"));
+
+        using var response = new StreamReader(stream);
+        Assert.Contains($"GET {url}", await response.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -40,9 +40,7 @@ public sealed partial class ReverseProxyTests
     public async Task Pages_and_ten_portal_links_work_under_a_path_prefix()
     {
         await using var node = await StartAsync("127.0.0.0/8");
-        await using var proxy = await ProxyAsync(node, location => location
-            .Replace("location /", "location /webhooks/", StringComparison.Ordinal)
-            .Replace("//webhook;", "//webhook/;", StringComparison.Ordinal)
+        await using var proxy = await ProxyAsync(node, location => UnderPath(location)
             .Replace("X-Forwarded-Prefix \"\"", "X-Forwarded-Prefix /webhooks", StringComparison.Ordinal));
         using var browser = Browser(proxy);
 
@@ -78,6 +76,7 @@ public sealed partial class ReverseProxyTests
     [InlineData("", "/webhooks/sign-in", "/webhooks", "/sign-in")]
     [InlineData("", "/webhooks", "/webhooks", "/")]
     [InlineData("/tools/", "/sign-in", "/tools", "/sign-in")]
+    [InlineData("/tools/", "/tools/sign-in", "/tools", "/sign-in")]
     [InlineData("//elsewhere.example", "/sign-in", "/elsewhere.example", "/sign-in")]
     public async Task Path_prefix_applies_whether_or_not_the_proxy_strips_it(string named, string asked, string below, string path)
     {
@@ -140,7 +139,7 @@ public sealed partial class ReverseProxyTests
         using var log = new LogLines();
         await using var node = await ApiNode.StartAsync(
             null, services => services.AddSingleton<ILoggerProvider>(log), [.. KeyedNode.Keys, "--Webhook:Http:TrustedProxies:0=127.0.0.1"]);
-        Assert.Equal(HttpStatusCode.Redirect, (await SignInThroughAsync("$http_host")).Status);
+        Assert.Equal(HttpStatusCode.Redirect, (await SignInThroughAsync("$webhook_host")).Status);
         Assert.DoesNotContain(log, line => line.Contains("Host", StringComparison.Ordinal));
 
         var changed = await SignInThroughAsync("node-1");
@@ -149,7 +148,8 @@ public sealed partial class ReverseProxyTests
 
         async Task<(HttpStatusCode Status, string Host)> SignInThroughAsync(string host)
         {
-            await using var proxy = await ProxyAsync(node, location => location.Replace("$http_host", host, StringComparison.Ordinal));
+            await using var proxy = await ProxyAsync(
+                node, location => location.Replace("$webhook_host", host, StringComparison.Ordinal));
             using var browser = Browser(proxy);
             browser.DefaultRequestHeaders.Add(header, browser.BaseAddress!.GetLeftPart(UriPartial.Authority));
             browser.DefaultRequestHeaders.Add("Sec-Fetch-Site", "same-origin");
@@ -228,6 +228,14 @@ public sealed partial class ReverseProxyTests
 
         Assert.Equal(HttpStatusCode.Forbidden, await GuessAsync(denied, "203.0.113.7"));
         Assert.Equal(HttpStatusCode.BadGateway, await GuessAsync(failing, "203.0.113.7"));
+    }
+
+    /// <summary>Changes the sample's locations as the manual says for <c>/webhooks/</c>.</summary>
+    private static string UnderPath(string sample)
+    {
+        var changes = Regex.Matches(Repository.Read("docs", "reverse-proxy.md"), @"\| `(location \S+)` \| `(location \S+)` \|");
+        return changes.Aggregate(
+            sample, (text, change) => text.Replace($"{change.Groups[1]} {{", $"{change.Groups[2]} {{", StringComparison.Ordinal));
     }
 
     /// <summary>Guesses keys continuously, because the rate limit recovers over time.</summary>

@@ -3,17 +3,13 @@ using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Hosting;
 using Webhook.Cli;
-using Webhook.Cluster.Actors;
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard;
 using Webhook.Cluster.Hosting.Installation;
 using Webhook.Cluster.Hosting.Options;
-using Webhook.Cluster.Security;
-using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
-using Webhook.Domain.Verification;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
@@ -108,51 +104,26 @@ public static partial class Node
             SettingsInventory.Record(builder.Configuration, options.Http.Url);
         }
 
-        // A standalone node needs no pause guard, because no other node could take over its shards.
-        var pauseGuard =
-            !isOwnProcess || options.Cluster.IsStandalone ? null : ProcessPauseGuard.StartForProcess(PeerFailure.MinStableAfter);
         var file = DatabaseFile.Inspect(options.Persistence);
-        var database = Database.Open(
-            options.Persistence.Provider, ConnectionStrings.Resolve(options.Persistence),
-            pauseGuard is null ? null : pauseGuard.ThrowIfPaused);
+        var database = DatabaseSetup.Open(options, isOwnProcess);
         builder.AddWebhookLogging();
         builder.FindWebhookAssets();
-        builder.WebHost.UseUrls(options.Http.Url).ConfigureKestrel(ApiLimits.Configure)
-            .ConfigureKestrel((context, kestrel) =>
-            {
-                // Disable Kestrel's own reloading, which rereads changed files to no effect and logs an error if the key file is
-                // written after the certificate. HttpsCertificate handles renewals.
-                kestrel.Configure(context.Configuration.GetSection("Kestrel"), reloadOnChange: false);
-                kestrel.ConfigureHttpsDefaults(https =>
-                    https.OnAuthenticate = (_, connection) =>
-                        kestrel.ApplicationServices.GetRequiredService<HttpsCertificate>().Apply(connection));
-            });
-        builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = NetworkSetup.ShutdownTimeout);
-        builder.Services.AddSingleton(options).AddSingleton(options.Http).AddSingleton(options.Delivery).AddSingleton(database)
-            .AddSingleton(TimeProvider.System);
-        builder.Services.AddHealthChecks();
-        builder.Services.AddSingleton<SchemaCreationService>()
-            .AddHostedService(s => s.GetRequiredService<SchemaCreationService>());
-        builder.Services.AddSingleton<ITableCreator>(s => s.GetRequiredService<SchemaCreationService>());
-        builder.Services.AddWebhookSecurity(options, database).AddWebhookFeatures(options)
-            .AddWebhookApi().AddWebhookDashboard(options.Dashboard, options.SignIn, options.Http.PublicUrl);
-        builder.Services.AddWebhookReadiness().AddSingleton<IDatabaseRepair, DatabaseRepair>();
-        builder.Services.AddWebhookTelemetry(options.Remoting.PublicAddress, builder.Configuration);
-        builder.Services.AddAkka(options.Cluster.SystemName, (akka, services) =>
-        {
-            akka.WithWebhookNetwork(options.Cluster, options.Remoting, options.Delivery.Enabled)
-                .WithPersistence(database)
-                .WithWebhookSerializers(services.GetRequiredService<WebhookMeter>())
-                .WithWebhookHealth(
-                    services.GetRequiredService<JournalHealthCheck>(), services.GetRequiredService<JoinStatus>(),
-                    services.GetRequiredService<NodeShutdown>(), services.GetRequiredService<MemoryBudget>())
-                .WithWebhookActors(services);
-            AddPetabridgeCmd(akka, options.PetabridgeCmd.Port);
-        });
-        builder.Services.AddHostedService(s => s.GetRequiredService<ClusterJoinService>())
-            .AddHostedService(s => s.GetRequiredService<ShardingMonitor>()).AddHostedService<GracefulLeaveService>();
-        builder.Services.AddWebhookSweeps(options);
-        replace(builder.Services);
+        builder.ConfigureWebhookServer(options.Http);
+
+        // Hosted services start in this order, and stop in reverse.
+        var services = builder.Services;
+        services.AddWebhookHost(options);
+        services.AddWebhookDatabase(database);
+        services.AddWebhookSecurity(options, database);
+        services.AddWebhookFeatures(options);
+        services.AddWebhookApi();
+        services.AddWebhookDashboard(options.Dashboard, options.SignIn, options.Http.PublicUrl);
+        services.AddWebhookReadiness();
+        services.AddWebhookTelemetry(options.Remoting.PublicAddress, builder.Configuration);
+        services.AddAkka(options.Cluster.SystemName, (akka, provider) => ConfigureAkka(akka, provider, options, database));
+        services.AddWebhookMembership();
+        services.AddWebhookSweeps(options);
+        replace(services);
 
         var node = builder.Build();
         LogSettings(node.Logger, builder.Configuration, warnings);
@@ -165,6 +136,19 @@ public static partial class Node
         node.MapWebhookMetrics();
         BuildEndpointsOnce(node);
         return node;
+    }
+
+    private static void ConfigureAkka(
+        AkkaConfigurationBuilder akka, IServiceProvider services, WebhookOptions options, Database database)
+    {
+        akka.WithWebhookNetwork(options.Cluster, options.Remoting, options.Delivery.Enabled)
+            .WithPersistence(database)
+            .WithWebhookSerializers(services.GetRequiredService<WebhookMeter>())
+            .WithWebhookHealth(
+                services.GetRequiredService<JournalHealthCheck>(), services.GetRequiredService<JoinStatus>(),
+                services.GetRequiredService<NodeShutdown>(), services.GetRequiredService<MemoryBudget>())
+            .WithWebhookActors(services);
+        AddPetabridgeCmd(akka, options.PetabridgeCmd.Port);
     }
 
     /// <summary>

@@ -13,10 +13,7 @@ namespace Webhook.Cluster.Hosting;
 /// <summary>Connects <c>Clustering</c> to the folders above it, which it may not reference.</summary>
 internal static class ClusteringSetup
 {
-    /// <summary>
-    /// Adds cluster membership and reporting. The hosted services that join and leave the cluster are registered later, because
-    /// they need the actor system.
-    /// </summary>
+    /// <summary>Adds cluster membership and reporting. <see cref="AddWebhookMembership"/> starts them.</summary>
     public static IServiceCollection AddWebhookClustering(this IServiceCollection services, WebhookOptions options)
     {
         services.AddHealthChecks()
@@ -55,4 +52,14 @@ internal static class ClusteringSetup
                 return new ClusterInspector(s.GetRequiredService<ActorSystem>(), () => region.ActorRef);
             });
     }
+
+    /// <summary>
+    /// Adds the hosted services that join the cluster, watch sharding and leave. They need a running actor system, so call this
+    /// after <c>AddAkka</c>.
+    /// </summary>
+    public static IServiceCollection AddWebhookMembership(this IServiceCollection services) =>
+        services
+            .AddHostedService(s => s.GetRequiredService<ClusterJoinService>())
+            .AddHostedService(s => s.GetRequiredService<ShardingMonitor>())
+            .AddHostedService<GracefulLeaveService>();
 }

@@ -26,7 +26,9 @@ internal static class SubscriptionSharding
     public static ShardOptions ShardOptions(object? handOffStopMessage = null) => new()
     {
         RememberEntities = true,
+        // Remembered entities restart pending retries, so they must survive a full cluster restart.
         RememberEntitiesStore = RememberEntitiesStore.Eventsourced,
+        // A persistent coordinator cannot be repaired after a split brain; with ddata, its state is rebuilt from the regions.
         StateStoreMode = StateStoreMode.DData,
         HandOffStopMessage = handOffStopMessage ?? HandOff.Instance,
         // Only the actor knows whether a retry is pending, so it passivates itself.

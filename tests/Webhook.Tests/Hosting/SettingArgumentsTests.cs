@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Configuration;
 using Webhook.Cluster.Hosting.Options;
 
 namespace Webhook.Tests.Hosting;
@@ -21,6 +22,17 @@ public sealed class SettingArgumentsTests
         var told = Assert.Single(SettingArguments.Validate(args));
         Assert.StartsWith(fault, told, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", told, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--akka:remote:dot-netty:tcp:port=4054")]
+    [InlineData("--Akka:cluster:sharding:number-of-shards=10")]
+    public void Akka_setting_is_reported_as_ignored_and_does_not_stop_the_node(string argument)
+    {
+        var (_, errors, warnings) = OptionsReader.Read(new ConfigurationBuilder().AddCommandLine([argument]).Build());
+
+        Assert.Empty(SettingArguments.Validate([argument]).Concat(errors));
+        Assert.Matches("^akka .*ignored", Assert.Single(warnings));
     }
 
     [Theory]

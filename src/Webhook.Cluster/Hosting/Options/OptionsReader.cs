@@ -7,6 +7,9 @@ namespace Webhook.Cluster.Hosting.Options;
 /// <summary>Reads and validates the whole configuration before the node starts.</summary>
 public static class OptionsReader
 {
+    /// <summary>The section in which other Akka.NET programs have their settings. A node does not read it.</summary>
+    internal const string AkkaSection = "akka";
+
     /// <summary>Kestrel's own endpoint section, which would override <c>Webhook:Http:Url</c>.</summary>
     private const string KestrelEndpoints = "Kestrel:Endpoints";
 
@@ -52,6 +55,13 @@ public static class OptionsReader
                     $"{WebhookOptions.Section}:ApiKeys:{k.Index}:Key is enclosed in quotes, which are treated as part of the "
                         + "key. Remove them unless clients also send them."));
         warnings.AddRange(ApiKeyRules.WarningsFor(options.ApiKeys));
+        if (configuration.GetSection(AkkaSection).GetChildren().Any())
+        {
+            warnings.Add(
+                $"{AkkaSection} settings are ignored, because Akka.NET's configuration is built into the program. Remove them, "
+                    + "and use Webhook:Remoting and Webhook:Cluster instead.");
+        }
+
         if (!options.Delivery.Enabled)
         {
             warnings.Add("Webhook:Delivery:Enabled is false, so this node sends nothing and deletes no expired data.");

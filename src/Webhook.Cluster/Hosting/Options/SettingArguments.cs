@@ -24,9 +24,7 @@ internal static class SettingArguments
             {
                 yield return $"Argument {i + 1} is not a setting. Use --Section:Key=value, and quote values that contain spaces.";
             }
-            else if (name.Split(':') is [var section, var key, ..]
-                && !section[2..].Equals(WebhookOptions.Section, StringComparison.OrdinalIgnoreCase)
-                && IsSection(key))
+            else if (name.Split(':') is [var section, var key, ..] && !IsKnownRoot(section[2..]) && IsSection(key))
             {
                 yield return $"{name} is unknown. Use --{WebhookOptions.Section}{name[section.Length..]}=….";
             }
@@ -60,6 +58,11 @@ internal static class SettingArguments
     }
 
     private static string GetName(string argument) => argument.Split('=')[0];
+
+    /// <summary><c>akka:cluster</c> is no misspelling of <c>Webhook:Cluster</c>, and gets a warning of its own.</summary>
+    private static bool IsKnownRoot(string name) =>
+        name.Equals(WebhookOptions.Section, StringComparison.OrdinalIgnoreCase)
+        || name.Equals(OptionsReader.AkkaSection, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsSection(string name) => Sections.Contains(name, StringComparer.OrdinalIgnoreCase);
 

@@ -18,7 +18,7 @@ internal static class AttemptsCommand
         };
         var failed = new Option<bool>("--failed")
         {
-            Description = "Only attempts that were not delivered, from the last 3 days by default (Persistence:Retention)",
+            Description = "Only attempts that were not delivered, within the retention period (Persistence:Retention)",
         };
         var after = new Option<long?>("--after") { Description = "With --failed: the cursor from the previous page" };
         var limit = new Option<int?>("--limit") { Description = "With --failed: maximum number of results (default: 100)" };
@@ -83,7 +83,7 @@ internal static class AttemptsCommand
         attempts.ForEach(AttemptOutput.PrintLine);
         if (attempts.Count == 0)
         {
-            ConsoleOutput.Note("No failed attempts found. Attempts expire after Persistence:Retention (3 days by default).");
+            ConsoleOutput.Note("No failed attempts found. Attempts expire after the retention period (Persistence:Retention).");
         }
 
         ConsoleOutput.NextPageHint(page, "--after");

@@ -71,8 +71,8 @@ internal static class SubscriptionCommands
     {
         var command = new Command(
             "cancel",
-            "Stop accepting and delivering events. Queued events are kept for 3 days by default (Persistence:Retention); set "
-            + "restores them")
+            "Stop accepting and delivering events. Queued events are kept for the retention period (Persistence:Retention); "
+            + "set restores them")
         {
             Id,
             Confirmation.Yes,
@@ -89,8 +89,8 @@ internal static class SubscriptionCommands
                         parsed,
                         $"{parsed.GetValue(Id)} will stop accepting and delivering events. Its "
                         + $"{held.GetProperty("undelivered")} queued and {held.GetProperty("parked")} parked events, and any "
-                        + "that arrive before you confirm, will be deleted unless it is reactivated within Persistence:Retention "
-                        + "(3 days by default).");
+                        + "that arrive before you confirm, will be deleted unless it is reactivated within the retention period "
+                        + "(Persistence:Retention).");
                 }
 
                 return await api.DeleteAsync(path);

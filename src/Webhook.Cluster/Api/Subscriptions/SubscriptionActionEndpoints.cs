@@ -50,8 +50,8 @@ internal static class SubscriptionActionEndpoints
             .WithName("ListAttempts").Requires(Operation.ViewStatus).WithSummary("List recent or failed attempts")
             .WithDescription(
                 "Returns the last 20 delivery attempts, newest first. With `failed=true`, returns a page of the attempts that "
-                    + "were not delivered, within `Persistence:Retention` (3 days by default). These have no response text, and "
-                    + "an erased event's id is empty. Continue until `next` is null, even after an empty page.")
+                    + "were not delivered, within the retention period (`Persistence:Retention`). These have no response text, "
+                    + "and an erased event's id is empty. Continue until `next` is null, even after an empty page.")
             .Produces<AttemptList>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }

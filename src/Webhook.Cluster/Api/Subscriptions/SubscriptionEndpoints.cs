@@ -32,8 +32,8 @@ internal static class SubscriptionEndpoints
             .WithName("CancelSubscription").Requires(Operation.Cancel)
             .WithSummary("Cancel a subscription")
             .WithDescription(
-                "Stops accepting and delivering events. Queued and parked events are kept for `Persistence:Retention` (3 days "
-                    + "by default); a `PUT` within that time restores the events, but not the settings.")
+                "Stops accepting and delivering events. Queued and parked events are kept for the retention period "
+                    + "(`Persistence:Retention`); a `PUT` within that time restores the events, but not the settings.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapGet("", ListAsync)
             .WithName("ListSubscriptions").Requires(Operation.ViewStatus).WithSummary("List subscriptions")

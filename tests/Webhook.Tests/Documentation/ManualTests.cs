@@ -49,7 +49,11 @@ public sealed partial class ManualTests
         bool Exists(Page page, string name) =>
             InRepository().IsMatch(name) ? Path.Exists(Repository.PathOf(name))
             : FullName().IsMatch(name) ? Path.Exists(Repository.PathOf("src", name)) || typeof(Node).Assembly.GetType(name) is not null || source.Contains($"\"{name}\"", StringComparison.Ordinal)
-            : !IsAboutCode(page) || !ClassName().IsMatch(name) || Regex.IsMatch(source, $@"\b{name}\b");
+            : !IsAboutCode(page) || !ClassName().IsMatch(name) || IsLinked(page, name) || Regex.IsMatch(source, $@"\b{name}\b");
+
+        // A linked class may be outside src, and the test above checks the link.
+        static bool IsLinked(Page page, string name) =>
+            page.Links.Any(link => link.EndsWith($"/{name}.cs", StringComparison.Ordinal));
 
         static bool IsAboutCode(Page page) => page.Name.Contains("architecture", StringComparison.Ordinal) || page.Name.Contains("decisions", StringComparison.Ordinal);
     }

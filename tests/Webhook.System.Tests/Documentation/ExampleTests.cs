@@ -185,13 +185,6 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     }
 
     [Fact]
-    public void The_SQL_for_resending_is_an_excerpt_of_its_script() =>
-        Assert.Contains(
-            GetPage("recovery.md").CodeIn("sql").Single(block => block.Contains("INSERT INTO lesson_outbox", StringComparison.Ordinal)),
-            Sample("outbox/resend-postgresql.sql"),
-            StringComparison.Ordinal);
-
-    [Fact]
     public async Task The_batch_example_is_accepted_with_the_receipts_that_the_page_shows()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

@@ -20,32 +20,49 @@ public static class LessonOutboxServices
     /// databases, because the transaction determines where an event is stored.
     /// </remarks>
     /// <param name="services">The service collection.</param>
-    /// <param name="connect">Creates a closed connection to your service's database.</param>
+    /// <param name="connect">Creates a closed connection to your service's database. The outbox disposes it.</param>
     public static IServiceCollection AddLessonOutbox(this IServiceCollection services, Func<DbConnection> connect) =>
         services.AddLessonOutbox(connect, _ => { });
 
     /// <inheritdoc cref="AddLessonOutbox(IServiceCollection, Func{DbConnection})"/>
+    /// <param name="services">The service collection.</param>
+    /// <param name="connect">
+    /// Returns a closed connection to your service's database, such as a <c>DbContext</c>'s. Each call gets a new service scope.
+    /// After using the connection, the outbox closes it and disposes the scope.
+    /// </param>
     public static IServiceCollection AddLessonOutbox(
         this IServiceCollection services, Func<IServiceProvider, DbConnection> connect) =>
         services.AddLessonOutbox(connect, _ => { });
 
     /// <inheritdoc cref="AddLessonOutbox(IServiceCollection, Func{DbConnection})"/>
     /// <param name="services">The service collection.</param>
-    /// <param name="connect">Creates a closed connection to your service's database.</param>
+    /// <param name="connect">Creates a closed connection to your service's database. The outbox disposes it.</param>
     /// <param name="configure">Sets the options for this database.</param>
     public static IServiceCollection AddLessonOutbox(
         this IServiceCollection services, Func<DbConnection> connect, Action<LessonOutboxOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(connect);
-        return services.AddLessonOutbox(_ => connect(), configure);
+        return Register(services, _ => new OwnedConnectionScope(connect), configure);
     }
 
-    /// <inheritdoc cref="AddLessonOutbox(IServiceCollection, Func{DbConnection}, Action{LessonOutboxOptions})"/>
+    /// <inheritdoc cref="AddLessonOutbox(IServiceCollection, Func{DbConnection})"/>
+    /// <param name="services">The service collection.</param>
+    /// <param name="connect">
+    /// Returns a closed connection to your service's database, such as a <c>DbContext</c>'s. Each call gets a new service scope.
+    /// After using the connection, the outbox closes it and disposes the scope.
+    /// </param>
+    /// <param name="configure">Sets the options for this database.</param>
     public static IServiceCollection AddLessonOutbox(
         this IServiceCollection services, Func<IServiceProvider, DbConnection> connect, Action<LessonOutboxOptions> configure)
     {
-        ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(connect);
+        return Register(services, provider => new InjectedConnectionScope(provider, connect), configure);
+    }
+
+    private static IServiceCollection Register(
+        IServiceCollection services, Func<IServiceProvider, IConnectionScope> createScope, Action<LessonOutboxOptions> configure)
+    {
+        ArgumentNullException.ThrowIfNull(services);
         ArgumentNullException.ThrowIfNull(configure);
         var options = new LessonOutboxOptions();
         configure(options);
@@ -58,6 +75,7 @@ public static class LessonOutboxServices
             options.AutoResend, DispatchTimes.Default, provider.GetRequiredService<ILogger<LessonOutbox>>()));
         return services;
 
-        OutboxTable CreateTable(IServiceProvider provider) => new(() => connect(provider), options.KeepAccepted);
+        OutboxTable CreateTable(IServiceProvider provider) =>
+            new(new OutboxDatabase(() => createScope(provider)), options.KeepAccepted);
     }
 }

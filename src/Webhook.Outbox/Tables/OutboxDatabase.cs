@@ -6,12 +6,17 @@ namespace Webhook.Outbox;
 internal delegate Task ConnectionOpening(DbConnection connection, CancellationToken cancellation);
 
 /// <summary>Runs SQL in a service's database with plain ADO.NET, because services bring their own driver and ORM.</summary>
-internal sealed class OutboxDatabase(Func<DbConnection> connect, ConnectionOpening? open = null)
+internal sealed class OutboxDatabase(Func<IConnectionScope> createScope, ConnectionOpening? open = null)
 {
     /// <summary>The maximum number of rows that one transaction writes.</summary>
     public const int BatchSize = 1_000;
 
     private SqlDialect? _dialect;
+
+    public OutboxDatabase(Func<DbConnection> connect, ConnectionOpening? open = null)
+        : this(() => new OwnedConnectionScope(connect), open)
+    {
+    }
 
     /// <summary>Identifies the database in logs and metrics; null until the first connection is created.</summary>
     public string? Name { get; private set; }
@@ -61,7 +66,9 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect, ConnectionOpeni
         CancellationToken cancellation)
     {
         using var activity = UnsampledActivity.Start();
-        using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
+        var scope = createScope();
+        await using var release = scope.ConfigureAwait(false);
+        var connection = await OpenAsync(scope, cancellation).ConfigureAwait(false);
         _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
         using var command = CreateCommand(connection, null, query(_dialect), values);
         using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
@@ -104,7 +111,9 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect, ConnectionOpeni
         Func<SqlDialect, string> statement, IEnumerable<(string Name, object? Value)> values, CancellationToken cancellation)
     {
         using var activity = UnsampledActivity.Start();
-        using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
+        var scope = createScope();
+        await using var release = scope.ConfigureAwait(false);
+        var connection = await OpenAsync(scope, cancellation).ConfigureAwait(false);
         _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
         using var transaction = await connection.BeginTransactionAsync(cancellation).ConfigureAwait(false);
         using var command = CreateCommand(connection, transaction, _dialect.LimitLocks(statement(_dialect)), values);
@@ -126,19 +135,11 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect, ConnectionOpeni
         }
     }
 
-    private async Task<DbConnection> OpenAsync(CancellationToken cancellation)
+    private async Task<DbConnection> OpenAsync(IConnectionScope scope, CancellationToken cancellation)
     {
-        var connection = connect();
-        try
-        {
-            Name ??= $"{connection.DataSource}/{connection.Database}".TrimStart('/');
-            await (open?.Invoke(connection, cancellation) ?? connection.OpenAsync(cancellation)).ConfigureAwait(false);
-            return connection;
-        }
-        catch
-        {
-            connection.Dispose();
-            throw;
-        }
+        var connection = scope.Connect();
+        Name ??= $"{connection.DataSource}/{connection.Database}".TrimStart('/');
+        await (open?.Invoke(connection, cancellation) ?? connection.OpenAsync(cancellation)).ConfigureAwait(false);
+        return connection;
     }
 }

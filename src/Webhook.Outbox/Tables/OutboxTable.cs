@@ -30,8 +30,13 @@ internal sealed class OutboxTable
     private readonly OutboxDatabase _database;
 
     public OutboxTable(Func<DbConnection> connect, TimeSpan keepAccepted = default, ConnectionOpening? open = null)
+        : this(new OutboxDatabase(connect, open), keepAccepted)
     {
-        _database = new OutboxDatabase(connect, open);
+    }
+
+    public OutboxTable(OutboxDatabase database, TimeSpan keepAccepted)
+    {
+        _database = database;
         Kept = keepAccepted > TimeSpan.Zero ? new KeptTable(_database, keepAccepted) : null;
         Checkpoints = new CheckpointStore(_database);
         Eraser = new LearnerEraser(_database, keepsEvents: Kept is not null);

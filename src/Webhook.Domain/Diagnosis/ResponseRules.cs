@@ -55,6 +55,9 @@ public static partial class ResponseRules
         (a => a.Contains("In test mode, the webhook only works"), ErrorKind.WrongUrl,
             "This is a test URL, which accepts one request after a click in the editor. Activate the workflow and use its "
             + "production URL."),
+        (a => a.Contains("No item to return was found"), ErrorKind.EndpointSetup,
+            "The n8n workflow ran, but its last node had no output. If the workflow skips events on purpose, set the Webhook "
+            + "node's Response Data to “No Response Body”."),
         // Returned by n8n, Make, Power Automate, ngrok and Azure.
         (a => a.Contains(
                 "workflow must be active", "no scenario listening", "WorkflowTriggerIsNotEnabled", "ERR_NGROK_3200",
@@ -159,7 +162,7 @@ public static partial class ResponseRules
             + "proxy return 503 until n8n's /healthz/readiness returns 200."),
         (a => a.Contains("Workflow was started"),
             "n8n responded before the workflow finished, so an event is lost if the workflow fails. Set the Webhook node's "
-            + "Respond option to “When Last Node Finishes”."),
+            + "Respond option to “When Last Node Finishes”, and its Response Data to “No Response Body”."),
         // Teams connectors return 200 with the error in the body.
         (a => a.Contains("Webhook message delivery failed", "Teams endpoint returned HTTP error"),
             "Microsoft Teams reports that the message was not posted. A 2xx status counts as delivered, so events would be lost. "

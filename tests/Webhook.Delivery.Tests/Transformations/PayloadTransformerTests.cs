@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Messages;
@@ -22,11 +23,23 @@ public class PayloadTransformerTests
     [InlineData("{passed: score_percent >= `50`, kind: 'lesson', version: `2`}", """{"passed":true,"kind":"lesson","version":2}""")]
     public void It_selects_and_renames(string expression, string expected) => Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload)));
 
-    [Fact]
-    public void The_guide_for_receivers_shows_an_expression_with_its_result()
+    [Theory]
+    [InlineData("Transform the payload")]
+    [InlineData("Post a chat message")]
+    public void The_guide_for_receivers_shows_an_expression_with_its_result(string heading)
     {
-        var example = GuideText.Section("Transform the payload").Code;
+        var example = GuideText.Section(heading).Code;
         Assert.Equal(example[1].Trim(), TextOf(PayloadTransformer.Transform(example[0].Trim(), SampleLesson.Payload)));
+    }
+
+    [Fact]
+    public void The_recipe_for_Teams_attaches_an_Adaptive_Card_with_the_message()
+    {
+        var recipe = GuideText.Section("Post a chat message").Code[2].Trim();
+        var message = JsonNode.Parse(TextOf(PayloadTransformer.Transform(recipe, SampleLesson.Payload)))!;
+        var card = message["attachments"]![0]!["content"]!;
+        Assert.Equal("AdaptiveCard", (string?)card["type"]);
+        Assert.Equal("Sample Sampleson completed A Sample Lesson", (string?)card["body"]![0]!["text"]);
     }
 
     [Theory]

@@ -43,6 +43,23 @@ public sealed class OtlpExportTests
         Assert.Equal(expected, string.Join(", ", receiver.Exports.Keys.Order()));
     }
 
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("OTEL_TRACES_SAMPLER=always_on", true)]
+    public async Task An_unsampled_trace_is_recorded_only_with_the_sampler_of_the_manual(string sampler, bool isRecorded)
+    {
+        await using var receiver = await OtlpReceiver.StartAsync();
+        await using var node = Node(
+            receiver.Url, "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=/v1/traces", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", sampler);
+        node.GetRequiredService<TracerProvider>();
+        var unsampled = $"00-{ActivityTraceId.CreateRandom()}-{ActivitySpanId.CreateRandom()}-00";
+
+        using var span = Tracing.Begin("webhook accept", ActivityKind.Consumer, unsampled, "customer-1", "event-1");
+
+        Assert.Equal(isRecorded, span is { Recorded: true });
+        Assert.Contains(sampler, Repository.Read("docs", "telemetry.md"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Shutdown_does_not_wait_for_an_unresponsive_collector()
     {

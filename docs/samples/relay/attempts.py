@@ -9,7 +9,10 @@ def complete_lesson(attempt):
             attempt.save()
             add_event(attempt)
     except Exception:
-        attempt.pk = pk  # Django keeps a rolled-back id, so a retry could overwrite another attempt.
+        # A retry must keep the id, because the commit may have succeeded. But SQLite
+        # gives a rolled-back id to the next attempt, which the retry would overwrite.
+        if connection.vendor == "sqlite":
+            attempt.pk = pk
         raise
 
 

@@ -5,7 +5,7 @@ using Webhook.Tests.Outbox;
 
 namespace Webhook.Tests.Documentation;
 
-/// <summary>Runs the relay guide's migrations in newly generated Rails and Django projects.</summary>
+/// <summary>Runs the relay guide's migrations in newly generated Rails and Django projects, and Alembic's next one.</summary>
 public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
 {
     /// <summary>The Gemfile names only Debian's gems, so nothing is downloaded.</summary>
@@ -112,6 +112,28 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
         await RunAsync(NewDjangoProject, url);
         Assert.Equal(await ReadSampleSchemaAsync(scheme), await ReadSchemaAsync(url));
         await AssertRelayedAsync(DjangoLesson, url);
+    }
+
+    [Fact]
+    public async Task Alembic_drops_the_outbox_only_without_the_setting_of_the_manual()
+    {
+        var url = await SampleDatabase.NewDatabaseAsync("sqlite", _folder);
+        await Open(url).ExecuteAsync(Repository.Read("docs", "samples", "outbox", "sqlite.sql"));
+        var setting = Manual.Pages.SelectMany(page => page.Names)
+            .Single(code => code.StartsWith("include_name=", StringComparison.Ordinal));
+        var script = $"""
+            /usr/bin/python3 <<'END'
+            import sqlalchemy
+            from alembic.autogenerate import compare_metadata
+            from alembic.migration import MigrationContext
+            connection = sqlalchemy.create_engine("sqlite:///{_folder.File}").connect()
+            def changes(**options):
+                return compare_metadata(MigrationContext.configure(connection, opts=options), sqlalchemy.MetaData())
+            assert "remove_table" in [change[0] for change in changes()]
+            assert changes({setting}) == []
+            END
+            """;
+        await RunAsync(script, url);
     }
 
     private static ServiceDatabase Open(string url) => new(OutboxConnection.Parse(url).Create);

@@ -27,7 +27,7 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         import django, os
         from urllib.parse import urlparse
         from django.conf import settings
-        from django.db import models, transaction
+        from django.db import OperationalError, connections, models, transaction
         from django.utils import timezone
         url = urlparse(os.environ["URL"])
         engine = {"postgres": "postgresql", "mysql2": "mysql", "sqlite": "sqlite3"}[url.scheme]
@@ -49,15 +49,23 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         with transaction.atomic():
             complete_lesson(Attempt(id=12))
             transaction.set_rollback(True)
-        complete_lesson(Attempt(id=2))
 
-        failing = Attempt(completed_at=None)
-        failing.save = lambda: setattr(failing, "pk", 13)
+        # The first commit fails: on SQLite it rolls back, and on a server only its reply is lost.
+        database, ids, attempt = connections["default"], iter([14, 2] if engine == "sqlite3" else [2, 14]), Attempt()
+        def save():
+            attempt.pk = attempt.pk or next(ids)
+            Attempt.save(attempt)
+        def fail_once():
+            del database.commit
+            if engine != "sqlite3":
+                database.commit()
+            raise OperationalError()
+        attempt.save, database.commit = save, fail_once
         try:
-            complete_lesson(failing)
-        except AttributeError:
-            pass
-        assert failing.pk is None, "A retry would reuse the rolled-back id"
+            complete_lesson(attempt)
+        except OperationalError:
+            complete_lesson(attempt)
+        assert list(Attempt.objects.values_list("id", flat=True).order_by("id")) == [1, 2], "The retry used the wrong id"
         """;
 
     private const string Php = """
@@ -110,7 +118,8 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         await database.UntilHandedOverAsync();
         Assert.Equal(0, await relay.StopAsync());
         var erased = await CommandRunner.RunAsync("outbox", "erase", "7", "--yes", "--database", url);
-        Assert.StartsWith("Erased 3 ", erased.Output, StringComparison.Ordinal);
+        // On a server, Django's retry has inserted a duplicate.
+        Assert.StartsWith(scheme == "sqlite" ? "Erased 3 " : "Erased 4 ", erased.Output, StringComparison.Ordinal);
         var resent = await CommandRunner.RunAsync("outbox", "resend", "--since", "2h", "--database", url);
         Assert.StartsWith("Queued 1 ", resent.Output, StringComparison.Ordinal);
 

@@ -16,15 +16,16 @@ try
 {
     switch (await sender.SendAsync(lesson, timeout.Token))
     {
-        case Accepted or Duplicate:
-            Console.WriteLine("The event is stored.");
-            break;
         case Rejected { Reason: RejectReason.NoSubscription }:
             Console.WriteLine("This customer has no subscription.");
             break;
         case Rejected rejected:
             // An immediate retry would be rejected again. Keep the event, and fix what the detail describes.
             Console.Error.WriteLine($"{rejected.EventId}: {rejected.Reason}: {rejected.Detail}");
+            break;
+        default:
+            // Accepted or Duplicate. In a controller, "case Accepted" would name the method Accepted().
+            Console.WriteLine("The event is stored.");
             break;
     }
 }

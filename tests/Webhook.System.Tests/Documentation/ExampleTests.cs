@@ -27,6 +27,9 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
 
     private static readonly Page Readme = Manual.Pages.Single(page => page.Name == "README.md");
 
+    private static readonly string InjectedConnection =
+        GetPage("sender.md").CodeIn("csharp").Single(snippet => snippet.Contains("GetDbConnection", StringComparison.Ordinal));
+
     [Fact]
     public async Task The_commands_of_the_README_deliver_an_event()
     {
@@ -166,9 +169,38 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             """;
         var samples = Unindent(Sample("outbox/Program.cs") + Sample("SendEvent.cs") + Sample("akka/PipeTo.cs") + Sample("akka/ActorSelection.cs"));
         var snippets = GetPage("sender.md").CodeIn("csharp").Concat(GetPage("personal-data.md").CodeIn("csharp")).Concat(GetPage("recovery.md").CodeIn("csharp"));
-        var standalone = Assert.Single(snippets, snippet => !samples.Contains(Unindent(snippet), StringComparison.Ordinal));
+        var standalone = Assert.Single(
+            snippets.Except([InjectedConnection]), snippet => !samples.Contains(Unindent(snippet), StringComparison.Ordinal));
         var program = Compiler.Compile(Usings, setup + standalone).EntryPoint!;
         await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
+    }
+
+    [Fact]
+    public void The_snippets_for_senders_compile_in_a_controller_of_a_service_with_its_own_Webhook_and_Lesson()
+    {
+        const string models = "namespace Service.Models; public class Webhook; public class Lesson;";
+        var snippets = GetPage("sender.md").CodeIn("csharp");
+        var controller = $$"""
+            using Microsoft.EntityFrameworkCore;
+            using Microsoft.EntityFrameworkCore.Storage;
+            using Webhook.Messages;
+            using Webhook.Outbox;
+            {{GetPage("sending.md").Names.Single(code => code.StartsWith("using Events", StringComparison.Ordinal))}}
+            namespace Service.Controllers;
+            using Service.Models;
+
+            class AttemptsController(ILessonEventSender sender, LessonsContext lessons, LessonOutbox outbox)
+                : Microsoft.AspNetCore.Mvc.Controller
+            {
+                async Task Send(LessonCompleted lesson, CancellationTokenSource timeout) { {{Snippet("switch")}} }
+                async Task<IResult> Complete(int id, Grade grade) { {{Snippet("CreateExecutionStrategy")}} }
+                void Register(WebApplicationBuilder builder) { {{InjectedConnection}} }
+                object[] Names() => [new Webhook(), new Lesson(), new Events.Lesson("1", "T"), new User("1", "", "")];
+            }
+            """;
+        Compiler.Emit(Usings, Sample("outbox/Program.cs"), models, controller);
+
+        string Snippet(string word) => snippets.Single(snippet => snippet.Contains(word, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -59,10 +59,10 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void Archive_names_and_the_changelog_have_the_current_version()
+    public void Archive_names_packages_and_the_changelog_have_the_current_version()
     {
         var version = typeof(Node).Assembly.GetName().Version!.ToString(3);
-        var named = Manual.Pages.SelectMany(page => ArchiveName().Matches(page.Text)).Select(name => name.Groups[1].Value);
+        var named = Manual.Pages.SelectMany(page => NamedVersion().Matches(page.Text)).Select(match => match.Value);
         Assert.Equal([version], named.Distinct());
         Assert.Contains($"\n## {version}\n", Repository.Read("CHANGELOG.md"), StringComparison.Ordinal);
     }
@@ -158,8 +158,8 @@ public sealed partial class ManualTests
     [GeneratedRegex(@"^Webhook\.(Cli|Cluster|Delivery|Domain|Messages|Outbox|Persistence)(\.\w+)*$")]
     private static partial Regex FullName();
 
-    [GeneratedRegex(@"webhook-([\d.]+)-(linux|osx|win)-")]
-    private static partial Regex ArchiveName();
+    [GeneratedRegex(@"(?<=webhook-)[\d.]+(?=-(linux|osx|win)-)|(?<=Webhook\.Outbox --version )[\d.]+")]
+    private static partial Regex NamedVersion();
 
     [GeneratedRegex("^([A-Z][a-z]+){2,}$")]
     private static partial Regex ClassName();

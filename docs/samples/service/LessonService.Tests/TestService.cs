@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.Testing;
 using Microsoft.AspNetCore.TestHost;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Messages;
 
@@ -9,23 +10,21 @@ namespace LessonService.Tests;
 /// <summary>Runs the service's Program.cs with a fake sender and a database of its own.</summary>
 public sealed class TestService : WebApplicationFactory<Program>
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory().FullName;
+    // The database exists for as long as this connection is open. The service and its outbox open their own connections.
+    private readonly SqliteConnection _database = new($"Data Source={Guid.NewGuid()};Mode=Memory;Cache=Shared");
 
     public FakeLessonEventSender Sender { get; } = new();
 
     public override async ValueTask DisposeAsync()
     {
         await base.DisposeAsync();
-        if (Directory.Exists(_folder))
-        {
-            Directory.Delete(_folder, recursive: true);
-        }
+        await _database.DisposeAsync();
     }
 
     protected override void ConfigureWebHost(IWebHostBuilder builder)
     {
-        // Without pooling, no connection keeps the file open after the test.
-        builder.UseSetting("ConnectionStrings:Lessons", $"Data Source={Path.Combine(_folder, "lessons.db")};Pooling=false");
+        _database.Open();
+        builder.UseSetting("ConnectionStrings:Lessons", _database.ConnectionString);
         builder.ConfigureTestServices(services => services.AddSingleton<ILessonEventSender>(Sender));
     }
 }

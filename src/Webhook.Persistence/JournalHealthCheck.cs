@@ -50,11 +50,15 @@ public sealed class JournalHealthCheck(Database database)
         var plugin = await Akka.Persistence.Persistence.Instance.Apply(system)
             .CheckJournalHealthAsync(SqlPersistence.JournalConfigPath, cancellationToken)
             .WaitAsync(Timeout, cancellationToken);
-        var error =
-            plugin.Status != PersistenceHealthStatus.Healthy ? "The journal's circuit breaker has tripped."
-            : InFlightWrites.Get(system).PersistentFailure is { } failure
-                ? $"Journal writes are failing: {database.Describe(failure)}."
+        var error = InFlightWrites.Get(system).PersistentFailure is { } failure
+            ? $"Journal writes are failing: {database.Describe(failure)}."
             : await GetProbeErrorAsync(((ExtendedActorSystem)system).Provider.DefaultAddress, cancellationToken);
+        if (plugin.Status != PersistenceHealthStatus.Healthy)
+        {
+            // The breaker does not know the cause, such as a refused login, so any other error says more.
+            error ??= "The journal's circuit breaker has tripped.";
+        }
+
         return error is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(error);
     }
 

@@ -30,8 +30,8 @@ internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider cl
         Task.FromResult(
             _silent is { Count: > 0 } silent
                 ? HealthCheckResult.Degraded(
-                    $"Sharding is stuck: no reply for over a minute from {Join(silent)}. If the database is available, run "
-                        + "\"database verify\" to look for corrupt sharding records, and \"database repair\" to rebuild them.")
+                    $"Sharding is stuck: no reply for over a minute from {Join(silent)}. Run \"database verify\", which checks "
+                        + "the database login and the sharding records, and names the fix.")
             : _restarting is { Count: > 0 } restarting
                 ? HealthCheckResult.Degraded(
                     $"Sharding is stuck: over a minute of repeated restarts of {Join(restarting)}. The node's log has the "

@@ -39,7 +39,11 @@ public sealed class ShardingMonitorTests
         await node.ExecuteAsync($"UPDATE journal SET manifest = 'zz' WHERE persistence_id LIKE '{stores}' AND sequence_number = 1");
 
         await node.StartAsync(health: "Degraded");
-        Assert.Contains("database repair", await node.UntilHealthAsync(name), StringComparison.Ordinal);
+        var health = await node.UntilHealthAsync(name);
+        // A refused login silences shards too, so only "database verify" can tell that a repair would help.
+        Assert.DoesNotContain("repair", health, StringComparison.Ordinal);
+        Assert.Contains("database verify", health, StringComparison.Ordinal);
+        Assert.Contains("database repair", await node.RunAsync(1, "verify"), StringComparison.Ordinal);
         await node.RunAsync(0, "repair");
         await node.UntilHealthAsync("Healthy");
         await node.HandOverUntilAcceptedAsync("a", "event-1");

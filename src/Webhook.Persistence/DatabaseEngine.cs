@@ -99,6 +99,9 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     /// <exception cref="ArgumentException">The connection string is malformed.</exception>
     public abstract string? Validate(string connectionString);
 
+    /// <summary>Returns the driver's empty builder, whose indexer throws for an unknown keyword or an invalid value.</summary>
+    public abstract DbConnectionStringBuilder CreateConnectionStringBuilder();
+
     /// <summary>Without a semicolon, the password would become part of a value that is logged, such as the host.</summary>
     /// <exception cref="FormatException">A password's keyword is inside another keyword's value.</exception>
     public static void CheckSeparators(string connectionString)

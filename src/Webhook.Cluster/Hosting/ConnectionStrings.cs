@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Text.RegularExpressions;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Messages;
@@ -55,7 +56,7 @@ internal static class ConnectionStrings
     }
 
     /// <summary>
-    /// Returns a validation error, or null if the connection string is valid. The error never quotes the connection string.
+    /// Returns a validation error, or null if the connection string is valid. The error never quotes a value.
     /// </summary>
     public static string? Validate(PersistenceOptions options)
     {
@@ -78,9 +79,10 @@ internal static class ConnectionStrings
                 ? $"is missing. {options.Provider} requires it."
                 : DatabaseEngine.Get(options.Provider).Validate(connectionString);
         }
-        catch (Exception e) when (e is ArgumentException or FormatException or InvalidOperationException)
+        catch (Exception e) when (IsParseError(e))
         {
-            return $"is malformed. Use keyword=value pairs that {options.Provider} supports, separated by semicolons.";
+            var problem = DescribeWrongKeyword(options) is { } keyword ? $"is malformed: {keyword}" : "is malformed";
+            return $"{problem}. Use keyword=value pairs that {options.Provider} supports, separated by semicolons.";
         }
     }
 
@@ -96,8 +98,56 @@ internal static class ConnectionStrings
     /// <summary>
     /// Whether all comma-separated <paramref name="hosts"/> are local. A host may have a port or be a Unix socket path.
     /// </summary>
-    private static bool IsLocal(string hosts) =>
+    public static bool IsLocal(string hosts) =>
         hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .All(host =>
                 host[0] is '/' or '@' || LoopbackHost.Is(host) || LoopbackHost.Is(host.Split(host[0] == '[' ? ']' : ':')[0]));
+
+    /// <summary>Tries each pair alone, because the drivers' messages can quote values. Null if no pair is to blame.</summary>
+    private static string? DescribeWrongKeyword(PersistenceOptions options)
+    {
+        var text = options.ConnectionString ?? "";
+        foreach (var (keyword, value) in ReadValues(text))
+        {
+            var builder = DatabaseEngine.Get(options.Provider).CreateConnectionStringBuilder();
+            if (!IsAccepted(() => _ = builder[keyword]))
+            {
+                return DescribeUnknownKeyword(keyword, text);
+            }
+
+            if (!IsAccepted(() => builder[keyword] = value))
+            {
+                return $"the value of \"{keyword}\" is invalid";
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>After a stray semicolon or a missing equals sign, a part of the password is parsed as a keyword.</summary>
+    private static string? DescribeUnknownKeyword(string keyword, string text)
+    {
+        if (Regex.IsMatch(text, $@"(password|pwd|psw)\s*=[^;]*;[;\s]*{Regex.Escape(keyword)}", RegexOptions.IgnoreCase))
+        {
+            return "the keyword after the password is unknown, or the password has a semicolon and needs quotes";
+        }
+
+        return Regex.IsMatch(keyword, "^[a-z _-]+$") ? $"the keyword \"{keyword}\" is unknown" : null;
+    }
+
+    private static bool IsAccepted(Action parse)
+    {
+        try
+        {
+            parse();
+            return true;
+        }
+        catch (Exception e) when (IsParseError(e))
+        {
+            return false;
+        }
+    }
+
+    private static bool IsParseError(Exception e) =>
+        e is ArgumentException or FormatException or InvalidOperationException or OverflowException;
 }

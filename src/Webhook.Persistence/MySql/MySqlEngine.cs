@@ -63,6 +63,8 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
             ? "has no server or no database. Include at least Server=…;Database=…;User ID=…."
             : null;
 
+    public override DbConnectionStringBuilder CreateConnectionStringBuilder() => new MySqlConnectionStringBuilder();
+
     public override string ApplySharedDefaults(string connectionString) =>
         MySqlConnections.ApplySharedDefaults(connectionString).ConnectionString;
 

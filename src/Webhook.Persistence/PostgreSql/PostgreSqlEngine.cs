@@ -76,6 +76,8 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
             ? "has no host. Include at least Host=…;Database=…;Username=…."
             : null;
 
+    public override DbConnectionStringBuilder CreateConnectionStringBuilder() => new NpgsqlConnectionStringBuilder();
+
     public override string ApplySharedDefaults(string connectionString) =>
         PostgreSqlConnections.ApplySharedDefaults(connectionString).ConnectionString;
 

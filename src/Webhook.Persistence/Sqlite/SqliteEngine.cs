@@ -54,6 +54,8 @@ internal sealed class SqliteEngine() : DatabaseEngine(DatabaseProvider.Sqlite, "
 
     public override string? Validate(string connectionString) => Validate(new SqliteConnectionStringBuilder(connectionString));
 
+    public override DbConnectionStringBuilder CreateConnectionStringBuilder() => new SqliteConnectionStringBuilder();
+
     public override string DescribeLocation(string connectionString) => GetFilePath(connectionString);
 
     public override async Task VacuumIfMissingAsync(Database database, string table, CancellationToken cancellationToken)

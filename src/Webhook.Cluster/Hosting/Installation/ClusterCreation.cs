@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security.Encryption;
@@ -31,13 +32,7 @@ internal sealed class ClusterCreation(string folder, string privateFolder, Persi
     {
         CheckExistingCertificates();
         await CheckDatabaseAsync();
-        if (_engine.FindUnverifiedHosts(_connectionString) is var (_, fix))
-        {
-            output.WriteLine(
-                $"Warning: The connection string does not verify the database's certificate. Add {fix} to it in "
-                    + $"{Path.Combine(folder, SettingsFiles.Name)}, and run this script again.");
-        }
-
+        WriteWarnings(seedNodes);
         CreateCertificates();
         await ClaimDatabaseAsync();
         CopyNodeFiles();
@@ -78,9 +73,10 @@ internal sealed class ClusterCreation(string folder, string privateFolder, Persi
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // A driver that reaches the other kind of server can fail with any exception.
+            // A driver that reaches the other kind of server can fail with any exception, but gets no SQLSTATE.
+            var hint = e is DbException { SqlState: not null } ? "" : ClusterInput.ProviderHint(persistence);
             throw new InvalidSettingsException(
-                $"Cannot connect to the {Location}: {DatabaseFault.Describe(e)}.", ClusterInput.Forms);
+                $"Cannot connect to the {Location}: {DatabaseFault.Describe(e)}.{hint}", ClusterInput.Forms);
         }
 
         using var keys = new ReadOnlyKeyRing(FindSecrets(), dataFolder: null, database);
@@ -88,6 +84,24 @@ internal sealed class ClusterCreation(string folder, string privateFolder, Persi
             || !await DatabaseCopy.IsEmptyAsync(database, CancellationToken.None))
         {
             throw InUse();
+        }
+    }
+
+    private void WriteWarnings(string[] seedNodes)
+    {
+        var path = Path.Combine(folder, SettingsFiles.Name);
+        if (seedNodes.Length > 1 && ClusterInput.IsLocal(persistence))
+        {
+            output.WriteLine(
+                "Warning: The connection string names localhost, so each node will look for the database on its own machine. "
+                    + $"Unless each node has a proxy there, put the server's host name in {path}, and run this script again.");
+        }
+
+        if (_engine.FindUnverifiedHosts(_connectionString) is var (_, fix))
+        {
+            output.WriteLine(
+                $"Warning: The connection string does not verify the database's certificate. Add {fix} to it in {path}, and "
+                    + "run this script again.");
         }
     }
 

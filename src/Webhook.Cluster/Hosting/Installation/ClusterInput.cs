@@ -54,7 +54,7 @@ internal static class ClusterInput
         var persistence = new PersistenceOptions { Provider = provider, ConnectionString = text };
         if (ConnectionStrings.Validate(persistence) is { } error)
         {
-            throw new InvalidSettingsException($"The connection string {error}", Forms);
+            throw new InvalidSettingsException($"The connection string {error}{ProviderHint(persistence)}", Forms);
         }
 
         if (values.Values.FirstOrDefault(IsHiddenFile) is { } file)
@@ -65,6 +65,20 @@ internal static class ClusterInput
         }
 
         return persistence;
+    }
+
+    /// <summary>A sentence to append to an error. Npgsql accepts <c>Server=</c> too, and Azure's strings use it.</summary>
+    public static string ProviderHint(PersistenceOptions persistence) =>
+        ConnectionStrings.ReadValues(persistence.ConnectionString).ContainsKey("Server")
+            ? " If this is a PostgreSQL server, use Host= instead of Server=, which selects MySQL."
+            : "";
+
+    /// <summary>Whether each node would look for the database on its own machine.</summary>
+    public static bool IsLocal(PersistenceOptions persistence)
+    {
+        var values = ConnectionStrings.ReadValues(persistence.ConnectionString);
+        return (values.GetValueOrDefault("Server") ?? values.GetValueOrDefault("Host")) is { } hosts
+            && ConnectionStrings.IsLocal(hosts);
     }
 
     private static string? FindProvider(Dictionary<string, string> values)

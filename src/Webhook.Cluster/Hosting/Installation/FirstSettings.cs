@@ -77,9 +77,11 @@ internal static class FirstSettings
         {
             throw new InvalidSettingsException(
                 $"{path} already exists, and is not for a cluster of these nodes. --cluster never replaces settings.",
+                "  To correct a node's name, edit Cluster:SeedNodes in that file, and run the script again.",
                 "  To use these settings, run the script without --cluster.",
                 $"  To turn a single node into a cluster, {ClusterCreation.ExistingDataAdvice}",
-                $"  To start again without your data, run the script with --uninstall, and move {folder} away.");
+                $"  To start again without your data, run the script with --uninstall, move {folder} away, and use a new, empty "
+                    + "database.");
         }
     }
 

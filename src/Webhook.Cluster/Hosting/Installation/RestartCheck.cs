@@ -26,7 +26,7 @@ internal static class RestartCheck
             throw new InvalidSettingsException(
                 $"These settings cannot decrypt the encryption keys: {string.Join(", ", keys.Unreadable)}. Put the original "
                     + "secrets certificate back, or list it in Webhook:Secrets:Previous. If those keys are lost for good, run "
-                    + "\"systemctl stop webhook\" first, which skips this check.");
+                    + "\"sudo systemctl stop webhook\" first, which skips this check.");
         }
 
         if (keys.LockOut is { } problem)

@@ -32,6 +32,7 @@ public sealed class ClusterCreationTests : IDisposable
 
         Assert.Matches("operator +[0-9a-f]{48}", output);
         Assert.Equal(provider != DatabaseProvider.Sqlite, output.Contains("VerifyFull", StringComparison.Ordinal));
+        Assert.Equal(provider != DatabaseProvider.Sqlite, output.Contains("localhost", StringComparison.Ordinal));
         Assert.Equal(secrets, await File.ReadAllBytesAsync(PathOf("node-1/etc/secrets.pfx")));
         Assert.Equal(1, await stored.CountAsync("webhook_keys"));
         Assert.Equal(
@@ -72,6 +73,22 @@ public sealed class ClusterCreationTests : IDisposable
         await AssertRefusedAsync("node-1", stored, "Cannot connect");
     }
 
+    [Theory]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task Failed_connection_with_the_keyword_Server_suggests_Host_unless_MySQL_responded(string provider)
+    {
+        await using var stored = await StoredNode.CreateAsync(provider);
+        var text = stored.Setup.Database!.ConnectionString.Replace("Host=", "Server=", StringComparison.Ordinal);
+        var persistence = ClusterInput.ToPersistence($"{text};Password=wrong;Connection Timeout=3");
+        var creation = new ClusterCreation(PathOf("etc"), PathOf("private"), persistence, TextWriter.Null);
+
+        var error = await Assert.ThrowsAsync<InvalidSettingsException>(() => creation.RunAsync(Seeds));
+
+        var suggestsHost = error.Message.Split('\n')[0].Contains("Host=", StringComparison.Ordinal);
+        Assert.True(suggestsHost == (provider == DatabaseProvider.PostgreSql), error.Message);
+    }
+
     [Fact]
     public async Task Certificate_of_another_cluster_is_not_replaced()
     {
@@ -89,7 +106,8 @@ public sealed class ClusterCreationTests : IDisposable
         FirstSettings.Write(folder, FirstSettings.ForCluster(folder, Seeds, new PersistenceOptions()), TextWriter.Null);
 
         FirstSettings.CheckSameCluster(folder, [Seeds[1], Seeds[0]]);
-        Assert.Throws<InvalidSettingsException>(() => FirstSettings.CheckSameCluster(folder, [Seeds[0]]));
+        var error = Assert.Throws<InvalidSettingsException>(() => FirstSettings.CheckSameCluster(folder, [Seeds[0]]));
+        Assert.Contains("Cluster:SeedNodes", error.Message, StringComparison.Ordinal);
         Assert.Throws<InvalidSettingsException>(
             () => FirstSettings.Write(folder, FirstSettings.ForSingleNode(), TextWriter.Null));
     }

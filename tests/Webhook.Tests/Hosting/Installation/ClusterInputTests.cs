@@ -32,15 +32,29 @@ public sealed class ClusterInputTests
     [InlineData("hunter2", "malformed")]
     [InlineData("Data Source=webhook.db", "Host=")]
     [InlineData("host=db password=hunter2", "semicolons")]
-    [InlineData("Host=db;Port=hunter2", "malformed")]
+    [InlineData("Host=db;Port=hunter2", "value of \"port\"")]
+    [InlineData("Server=db;Database=webhook;Port=99999999999", "value of \"port\"")]
+    [InlineData("Host=db;Password=hunter2;SSL Mode=verify-full", "value of \"ssl mode\"")]
+    [InlineData("Host=db;Password=hunter2;SSL Mode=VerifyFull;sslrootcert=a.pem", "keyword \"sslrootcert\"")]
+    [InlineData("Server=db;Pasword=hunter2", "keyword \"pasword\"")]
+    [InlineData("Server=db;Root Certificate=a.pem", "Host= instead of Server=")]
     [InlineData("postgres://webhook:hunter2@db/webhook", "URL")]
     public void Wrong_connection_string_is_rejected(string input, string word) =>
         AssertRejected(() => ClusterInput.ToPersistence(input), word);
+
+    [Theory]
+    [InlineData("Host=db;Password=my;hunter=two")]
+    [InlineData("Host=db;Password=;hunter=two")]
+    [InlineData("Host=db;Password=my;hunter;Database=webhook")]
+    [InlineData("Host=db;Password hunter;Database=webhook")]
+    [InlineData("Server=db;Pwd=my; hunter=two")]
+    public void Part_of_a_password_is_never_named_as_a_keyword(string input) =>
+        AssertRejected(() => ClusterInput.ToPersistence(input), "malformed");
 
     private static void AssertRejected(Func<object> parse, string word)
     {
         var error = Assert.Throws<InvalidSettingsException>(parse).Message;
         Assert.Contains(word, error, StringComparison.Ordinal);
-        Assert.DoesNotContain("hunter2", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter", error, StringComparison.Ordinal);
     }
 }

@@ -45,6 +45,7 @@ internal sealed class LongestFirst(
         nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
         nameof(Api.ClusterApiTests), nameof(Cli.ClusterDemoTests),
         nameof(Documentation.RestorePageTests), nameof(Documentation.MigrationSampleTests),
+        nameof(Documentation.PasswordChangeTests),
         nameof(Hosting.PrerequisitesTests), nameof(Persistence.DatabaseTlsTests), nameof(Dashboard.Docs.SampleReceiverTests),
         nameof(Persistence.MySqlTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),

@@ -177,7 +177,7 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
     {
         await _shell.RunAsync(Block("recovery.md", IsSqlite ? "test -s" : "pg_restore"));
         var report = await _shell.RunAsync(
-            Block("recovery.md", "cd /etc/webhook"));
+            Block("recovery.md", "env -C"));
         Assert.Contains("The database is sound.", report, StringComparison.Ordinal);
         var paused = Regex.Matches(report, $"(?m)^  ({string.Join('|', Customers)}): .*").Select(line => line.Value).ToList();
         Assert.True(paused.Count == (IsSqlite ? 0 : 1), report);
@@ -191,7 +191,7 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
             $"""
             export Webhook__Persistence__Provider={target.Provider}
             export Webhook__Persistence__ConnectionString='{target.ConnectionString}'
-            {Block("databases.md", "cd /etc/webhook")}
+            {Block("databases.md", "env -C /etc/webhook webhook database copy")}
             """);
         Assert.Matches(@"Secrets decrypted +10\n(?s:.*)The copy is complete", output);
     }

@@ -27,9 +27,10 @@ internal sealed class OperatorShell : IDisposable
 
     public Dictionary<string, string> Variables { get; } = [];
 
-    /// <summary>The code block of a page that starts with <paramref name="start"/>, apart from a umask.</summary>
+    /// <summary>The code block of a page that starts with <paramref name="start"/>, apart from a umask or sudo.</summary>
     public static string Block(string page, string start) => Manual.Pages.Single(p => p.Name == Path.Combine("docs", page))
         .CodeIn("(?:sh|sql)").Single(block => block.StartsWith(start, StringComparison.Ordinal)
+            || block.StartsWith($"sudo {start}", StringComparison.Ordinal)
             || block.StartsWith($"(umask 077 && {start}", StringComparison.Ordinal));
 
     /// <summary>Creates the role and the database of the deployment guide, and logs in as that role.</summary>
@@ -70,6 +71,7 @@ internal sealed class OperatorShell : IDisposable
             set -e
             PATH='{{string.Join(':', new[] { PostgresBinaries.Find(), MySqlServer.Binaries }.OfType<string>())}}':$PATH
             webhook() { dotnet '{{typeof(Node).Assembly.Location}}' "$@"; }
+            sudo() { "$@"; }
             docker() {
               [ "$1" = run ] || return 0
               while [ "$1" != debian ]; do shift; done; shift
@@ -83,7 +85,7 @@ internal sealed class OperatorShell : IDisposable
             .Replace("--dbname=webhook", "--dbname=guide", StringComparison.Ordinal)
             .Replace(".tmp\" webhook", ".tmp\" guide", StringComparison.Ordinal)
             .Replace("--recursive webhook:", "--recursive \"$(id --user)\"", StringComparison.Ordinal)
-            .Replace("cd /etc/webhook", "cd .", StringComparison.Ordinal)
+            .Replace("env -C /etc/webhook ", "", StringComparison.Ordinal)
             .Replace("/var/lib/webhook", DataFolder, StringComparison.Ordinal);
         return CommandRunner.RunProgramAsync("bash", Folder, input: "", ["-c", prelude + local], [.. Variables.Select(v => (v.Key, v.Value))]);
     }

@@ -95,7 +95,7 @@ public sealed class RestorePageTests : IDisposable
         await StopAsync(node);
         var before = endpoint.All.Count;
         await _shell.RunAsync(restore);
-        var recover = Block("recovery.md", "cd /etc/webhook");
+        var recover = Block("recovery.md", "env -C");
         if (isVolumeLost)
         {
             Assert.Contains("no subscriptions", (await _shell.TryAsync(recover)).Error, StringComparison.Ordinal);

@@ -265,7 +265,7 @@ internal sealed class OutboxDispatcher(
             }
         }
 
-        if (_leasedAt is not null && Stopwatch.GetElapsedTime(_purgedAt) >= PurgeInterval)
+        if (_leasedAt is not null && !IsWithin(_purgedAt, PurgeInterval))
         {
             await table.DeleteExpiredAsync(cancellation).ConfigureAwait(false);
             _purgedAt = Stopwatch.GetTimestamp();

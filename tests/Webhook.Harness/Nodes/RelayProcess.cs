@@ -10,12 +10,12 @@ public sealed class RelayProcess : IDisposable
     private readonly LastLines _output = new();
     private readonly Process _process;
 
-    /// <summary>Starts a relay for a node, with the node's program.</summary>
+    /// <summary>Starts a relay for a node, with the node's launcher and program.</summary>
     public RelayProcess(string database, NodeSetup node, string? key = null, string keep = "2d", bool listens = true)
     {
         ArgumentNullException.ThrowIfNull(node);
         string[] listen = listens ? ["--listen", $"{Http.BaseAddress}"] : [];
-        string[] words = [.. node.Invocation, "outbox", "relay", "--keep", keep, .. listen];
+        string[] words = [.. node.Launcher, .. node.Invocation, "outbox", "relay", "--keep", keep, .. listen];
         _process = Process.Start(new ProcessStartInfo(words[0], words[1..])
         {
             RedirectStandardOutput = true,

@@ -1,9 +1,11 @@
+using System.Diagnostics;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Npgsql;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
+using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
@@ -96,6 +98,25 @@ public sealed class RelayTests
         await InsertAsync(owner);
         await owner.UntilHandedOverAsync();
         Assert.DoesNotContain("hush", relay.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_expired_rejection_is_deleted_on_a_machine_that_has_just_booted()
+    {
+        Linux.Require("a time namespace");
+        var connection = (await new SharedPostgres().NewDatabaseAsync()).ConnectionString;
+        var database = new ServiceDatabase(() => new NpgsqlConnection(connection));
+        await new LessonOutbox(database.Connect).CreateTableAsync();
+        await InsertAsync(database);
+        await database.ExecuteAsync("UPDATE lesson_outbox SET reason = 'TooLarge', expires_at = '2000-01-01' WHERE id > 0");
+        Assert.NotEmpty(await database.ReasonsAsync());
+        await using var proxy = await EventBlockingProxy.StartAsync();
+        var uptime = Stopwatch.GetTimestamp() / Stopwatch.Frequency;
+        string[] justBooted = [.. Linux.Unshare, "--time", $"--monotonic=-{uptime}"];
+
+        using var relay = new RelayProcess(connection, proxy.Setup with { Launcher = justBooted });
+
+        await Eventually.TrueAsync(async () => await database.ReasonsAsync() is [], () => relay.Output, seconds: 120);
     }
 
     [Fact]

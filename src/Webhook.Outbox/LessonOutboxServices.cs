@@ -27,7 +27,7 @@ public static class LessonOutboxServices
     /// <inheritdoc cref="AddLessonOutbox(IServiceCollection, Func{DbConnection})"/>
     /// <param name="services">The service collection.</param>
     /// <param name="connect">
-    /// Returns a closed connection to your service's database, such as a <c>DbContext</c>'s. Each call gets a new service scope.
+    /// Returns a connection to your service's database, such as a <c>DbContext</c>'s. Each call gets a new service scope.
     /// After using the connection, the outbox closes it and disposes the scope.
     /// </param>
     public static IServiceCollection AddLessonOutbox(
@@ -48,7 +48,7 @@ public static class LessonOutboxServices
     /// <inheritdoc cref="AddLessonOutbox(IServiceCollection, Func{DbConnection})"/>
     /// <param name="services">The service collection.</param>
     /// <param name="connect">
-    /// Returns a closed connection to your service's database, such as a <c>DbContext</c>'s. Each call gets a new service scope.
+    /// Returns a connection to your service's database, such as a <c>DbContext</c>'s. Each call gets a new service scope.
     /// After using the connection, the outbox closes it and disposes the scope.
     /// </param>
     /// <param name="configure">Sets the options for this database.</param>

@@ -6,7 +6,7 @@ namespace Webhook.Outbox;
 /// <summary>Provides the connection for one query or transaction, and releases it when the scope is disposed.</summary>
 internal interface IConnectionScope : IAsyncDisposable
 {
-    /// <summary>Returns a closed connection. Call this only once.</summary>
+    /// <summary>Returns a connection, which may be closed. Call this only once.</summary>
     DbConnection Connect();
 }
 

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Data.Common;
 
 namespace Webhook.Outbox;
@@ -139,7 +140,12 @@ internal sealed class OutboxDatabase(Func<IConnectionScope> createScope, Connect
     {
         var connection = scope.Connect();
         Name ??= $"{connection.DataSource}/{connection.Database}".TrimStart('/');
-        await (open?.Invoke(connection, cancellation) ?? connection.OpenAsync(cancellation)).ConfigureAwait(false);
+        // Many services register a connection that their container has already opened.
+        if (connection.State != ConnectionState.Open)
+        {
+            await (open?.Invoke(connection, cancellation) ?? connection.OpenAsync(cancellation)).ConfigureAwait(false);
+        }
+
         return connection;
     }
 }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Storage;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,7 +8,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
-public sealed class PooledContextTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
+public sealed class InjectedConnectionTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     [Fact]
     public async Task The_outbox_and_the_service_share_a_pool_of_contexts()
@@ -43,5 +44,33 @@ public sealed class PooledContextTests(ServiceDatabases databases) : IClassFixtu
         await host.StopAsync();
         Assert.Equal(50, cluster.Rendered.Count);
         Assert.Equal(["50"], await database.ReadAsync("SELECT count(*) FROM attempts"));
+    }
+
+    [Theory]
+    [InlineData(ServiceDatabases.PostgreSql)]
+    [InlineData(ServiceDatabases.MariaDb)]
+    public async Task A_connection_that_the_container_has_opened_is_used_as_it_is(string kind)
+    {
+        var database = await databases.NewAsync(kind);
+        var cluster = new FakeLessonEventSender();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<ILessonEventSender>(cluster);
+        builder.Services.AddScoped(_ =>
+        {
+            var connection = database.Connect();
+            connection.Open();
+            return connection;
+        });
+        builder.Services.AddLessonOutbox(services => services.GetRequiredService<DbConnection>());
+        using var host = builder.Build();
+        var outbox = host.Services.GetRequiredService<LessonOutbox>();
+        await outbox.CreateTableAsync();
+        await host.StartAsync();
+
+        await database.CommitAsync(outbox, Lessons.Sample("customer-1", "attempt-1"));
+
+        await database.UntilHandedOverAsync();
+        await host.StopAsync();
+        Assert.Single(cluster.Rendered);
     }
 }

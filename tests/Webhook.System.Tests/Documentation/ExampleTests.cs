@@ -185,7 +185,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             using Microsoft.EntityFrameworkCore.Storage;
             using Webhook.Messages;
             using Webhook.Outbox;
-            {{GetPage("sending.md").Names.Single(code => code.StartsWith("using Events", StringComparison.Ordinal))}}
+            {{GetPage("sending.md").Names.Single(code => code.StartsWith("using WebhookMessages", StringComparison.Ordinal))}}
             namespace Service.Controllers;
             using Service.Models;
 
@@ -195,7 +195,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
                 async Task Send(LessonCompleted lesson, CancellationTokenSource timeout) { {{Snippet("switch")}} }
                 async Task<IResult> Complete(int id, Grade grade) { {{Snippet("CreateExecutionStrategy")}} }
                 void Register(WebApplicationBuilder builder) { {{InjectedConnection}} }
-                object[] Names() => [new Webhook(), new Lesson(), new Events.Lesson("1", "T"), new User("1", "", "")];
+                object[] Names() => [new Webhook(), new Lesson(), new WebhookMessages.Lesson("1", "T")];
             }
             """;
         Compiler.Emit(Usings, Sample("outbox/Program.cs"), models, controller);

@@ -21,7 +21,8 @@ public sealed class PackageSourceTests : IDisposable
     {
         CreateImpostors();
         Write("service/.gitignore", "obj/\n**/[Pp]ackages/*\n*.nupkg\n");
-        Write("service/nuget.config", Guide.CodeIn("xml").Single());
+        var config = Guide.CodeIn("xml").Single();
+        Write("service/nuget.config", config.Replace("https://api.nuget.org/v3/index.json", Cache, StringComparison.Ordinal));
         Write("service/YourService/YourService.csproj", """
             <Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>
             """);
@@ -62,7 +63,7 @@ public sealed class PackageSourceTests : IDisposable
     {
         Write($"{user}/.nuget/NuGet/NuGet.Config", $"""
             <configuration><packageSources>
-              <add key="nuget.org" value="{Cache}" /><add key="impostors" value="{PathOf("impostors")}" />
+              <add key="another name" value="{Cache}" /><add key="impostors" value="{PathOf("impostors")}" />
             </packageSources></configuration>
             """);
         var (code, output, error) = await CommandRunner.RunProgramAsync(

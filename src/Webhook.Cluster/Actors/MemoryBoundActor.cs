@@ -114,7 +114,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
                 break;
             case ISubscriptionMessage request:
                 Stash.Stash();
-                RequestRecovery(IsJob(request) ? RecoveryPriority.Job : RecoveryPriority.Urgent);
+                RequestRecovery(PriorityOf(request));
                 break;
             case HandOff or StopPassivated:
                 Context.Stop(Self);
@@ -161,8 +161,12 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
         return true;
     }
 
-    private static bool IsJob(ISubscriptionMessage request) =>
-        request is DeleteExpired or GetSettings { IsJob: true } or GetSubscription { IsJob: true };
+    private static RecoveryPriority PriorityOf(ISubscriptionMessage request) => request switch
+    {
+        AcceptEvent => RecoveryPriority.Urgent,
+        DeleteExpired or GetSettings { IsJob: true } or GetSubscription { IsJob: true } => RecoveryPriority.Job,
+        _ => RecoveryPriority.Request,
+    };
 
     /// <summary>Restarts the actor as a supervisor would, but logs no error. Stopping would lose the mailbox.</summary>
     /// <param name="reason">The only way to pass data to the next instance. Never thrown.</param>

@@ -89,7 +89,8 @@ public sealed partial class MemoryBudget
                 var queue = priority switch
                 {
                     RecoveryPriority.Urgent => budget._urgent,
-                    RecoveryPriority.Job when _queue != budget._urgent => budget._jobs,
+                    RecoveryPriority.Request when _queue != budget._urgent => budget._requests,
+                    RecoveryPriority.Job when _queue != budget._urgent && _queue != budget._requests => budget._jobs,
                     _ => _queue ?? budget._background,
                 };
                 return TryReserveIn(queue, onAdmitted, backlogBytes);

@@ -51,6 +51,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     private readonly Lock _lock = new();
 
     private readonly RecoveryQueue _urgent = new(WindowHardLimit);
+    private readonly RecoveryQueue _requests = new(WindowHardLimit);
     private readonly RecoveryQueue _jobs = new(WindowBackgroundLimit);
     private readonly RecoveryQueue _background = new(WindowBackgroundLimit);
 
@@ -134,7 +135,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     private void AdmitWaiting()
     {
-        foreach (var queue in (ReadOnlySpan<RecoveryQueue>)[_urgent, _jobs, _background])
+        foreach (var queue in (ReadOnlySpan<RecoveryQueue>)[_urgent, _requests, _jobs, _background])
         {
             while (queue.Waiting.First is { } next && HasRoom(queue))
             {
@@ -174,8 +175,11 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
 public enum RecoveryPriority
 {
-    /// <summary>For an event, a request, or a repair after a database failover.</summary>
+    /// <summary>For an event, or a repair after a database failover.</summary>
     Urgent,
+
+    /// <summary>For a command or a query. Polls of large backlogs are slow, so events must not wait behind them.</summary>
+    Request,
 
     /// <summary>For an export or a sweep, which would time out behind thousands of restarts or retries.</summary>
     Job,

@@ -57,6 +57,28 @@ public sealed class WaitingBacklogTests : ActorSpec
     }
 
     [Fact]
+    public void A_healthy_customers_event_does_not_wait_behind_polls_of_backlogs()
+    {
+        var healthy = StartActor("healthy");
+        var settings = SettingsChange.None with { CallbackUrl = "http://endpoint.test/hook" };
+        healthy.Tell(new PutSubscription("healthy", settings, false), TestActor);
+        ExpectMsg<SubscriptionStored>();
+        Stop(healthy);
+        StartBacklogs();
+        var earlierPoll = new MemoryBudget.Share(Services.Memory);
+        Assert.True(earlierPoll.TryReserve(() => { }, RecoveryPriority.Request));
+        Assert.True(new MemoryBudget.Share(Services.Memory).TryReserve(() => { }, RecoveryPriority.Background));
+        _actors[Id].Tell(new GetSubscription(Id), TestActor);
+        AwaitMailbox(_actors[Id]);
+
+        StartActor("healthy").Tell(Event(1) with { SubscriptionId = "healthy" }, TestActor);
+
+        ExpectMsg<Accepted>();
+        earlierPoll.Release();
+        ExpectMsg<SubscriptionView>();
+    }
+
+    [Fact]
     public void A_backlog_whose_turn_comes_while_a_request_has_loaded_it_sends_first()
     {
         StartBacklogs();

@@ -153,6 +153,7 @@ public sealed class WindowBudgetTests
     [Theory]
     [InlineData(RecoveryPriority.Background, 1.25)]
     [InlineData(RecoveryPriority.Job, 1.25)]
+    [InlineData(RecoveryPriority.Request, 1.5)]
     [InlineData(RecoveryPriority.Urgent, 1.5)]
     public void A_recovery_waits_at_the_limit_for_its_priority(RecoveryPriority priority, double limit)
     {
@@ -173,13 +174,15 @@ public sealed class WindowBudgetTests
         Assert.True(restarted.TryReserve(() => { }, RecoveryPriority.Urgent));
     }
 
-    [Fact]
-    public void A_later_job_or_retry_does_not_lower_the_priority_of_a_waiting_recovery()
+    [Theory]
+    [InlineData(RecoveryPriority.Urgent)]
+    [InlineData(RecoveryPriority.Request)]
+    public void A_later_job_or_retry_does_not_lower_the_priority_of_a_waiting_recovery(RecoveryPriority priority)
     {
         Fill(1.5);
         var share = new MemoryBudget.Share(_memory);
         var isAdmitted = false;
-        share.TryReserve(() => isAdmitted = true, RecoveryPriority.Urgent);
+        share.TryReserve(() => isAdmitted = true, priority);
         share.TryReserve(() => isAdmitted = true, RecoveryPriority.Job);
         share.TryReserve(() => isAdmitted = true, RecoveryPriority.Background);
         Fill(1.4);

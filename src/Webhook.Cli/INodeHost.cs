@@ -7,7 +7,7 @@ namespace Webhook.Cli;
 /// <remarks>Every method throws <see cref="InvalidSettingsException"/> if a setting is invalid.</remarks>
 internal interface INodeHost
 {
-    /// <summary>Creates a node without starting it.</summary>
+    /// <summary>Creates a node that is never started, and so needs no remoting address.</summary>
     WebApplication CreateNode(string[] settings);
 
     /// <summary>Creates the verifier for the database that the settings and the usual configuration name.</summary>

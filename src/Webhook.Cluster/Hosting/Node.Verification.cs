@@ -17,6 +17,20 @@ public static partial class Node
     /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
     internal static IDatabaseVerifier CreateVerifier(string[] args) => CreateVerifier(args, IgnoreNetwork);
 
+    /// <summary>Builds a node for a command that uses its services, but never starts it.</summary>
+    /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
+    internal static WebApplication CreateForCommand(string[] args)
+    {
+        try
+        {
+            return Create(args, static _ => { }, adjust: IgnoreNetwork);
+        }
+        catch (Exception e) when (StartupError.Describe(e) is { } error)
+        {
+            throw new InvalidSettingsException(error);
+        }
+    }
+
     /// <summary>A command that joins no cluster needs no address.</summary>
     internal static void IgnoreNetwork(WebhookOptions options)
     {

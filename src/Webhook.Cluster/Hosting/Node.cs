@@ -70,18 +70,8 @@ public static partial class Node
 
     /// <summary>Builds a node without starting it.</summary>
     /// <param name="args">Settings as command-line arguments.</param>
-    /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
-    public static WebApplication Create(string[] args)
-    {
-        try
-        {
-            return Create(args, static _ => { });
-        }
-        catch (Exception e) when (StartupError.Describe(e) is { } error)
-        {
-            throw new InvalidSettingsException(error);
-        }
-    }
+    /// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
+    public static WebApplication Create(string[] args) => Create(args, static _ => { });
 
     /// <summary>
     /// Builds a node with some services replaced. Fuzz tests use this overload to make sure that no endpoint is contacted.

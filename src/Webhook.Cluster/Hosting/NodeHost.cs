@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Hosting;
 
 internal sealed class NodeHost : INodeHost
 {
-    public WebApplication CreateNode(string[] settings) => Node.Create(settings);
+    public WebApplication CreateNode(string[] settings) => Node.CreateForCommand(settings);
 
     public IDatabaseVerifier CreateVerifier(string[] settings) => Node.CreateVerifier(settings);
 

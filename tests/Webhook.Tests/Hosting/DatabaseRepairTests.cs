@@ -72,6 +72,17 @@ public sealed class DatabaseRepairTests
         Assert.Matches(@"(?s)Damaged: sharding.*Subscriptions +1\b.*Restore a backup", await node.RunAsync(1, "verify"));
     }
 
+    [Fact]
+    public async Task Commands_need_no_host_name_which_only_the_systemd_unit_supplies()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        node.Setup = node.Setup with { Settings = ["--Webhook:Remoting:HostName=0.0.0.0", "--Webhook:Remoting:PublicHostName="] };
+        await node.RunAsync(0, "migrate");
+        await node.RunAsync(0, "repair");
+        await node.RunAsync(0, "add-key");
+        Assert.Contains("no damaged records", await node.RunAsync(1, "remove", "a"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(DatabaseProvider.Sqlite, "DROP INDEX journal_uq")]
     [InlineData(DatabaseProvider.PostgreSql, "ALTER TABLE journal DROP CONSTRAINT \"PK_journal\"")]

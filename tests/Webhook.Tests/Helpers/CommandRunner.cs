@@ -54,7 +54,8 @@ internal static class CommandRunner
         await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();
         var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(2));
+        // Only ends a hang. Next to the other system tests, "dotnet pack" can take minutes for ten seconds of CPU time.
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(5));
         try
         {
             await process.WaitForExitAsync(timeout.Token);
@@ -62,7 +63,7 @@ internal static class CommandRunner
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            Assert.Fail($"{program} {string.Join(' ', arguments)} did not end within two minutes.");
+            Assert.Fail($"{program} {string.Join(' ', arguments)} did not end within five minutes.");
         }
 
         return (process.ExitCode, WithLf(await output), WithLf(await error));

@@ -27,7 +27,8 @@ internal static class Duplicates
                     previous,
                     FindFault(evidence.Faults, previous, responded, readBy),
                     previous.Took >= evidence.Timeout || evidence.UnplannedTimeouts.Any(t => t.Event == deliveries.Key && t.IsNear(previous, evidence.Timeout)),
-                    evidence.UnplannedExits.Any(e => e.Host == previous.Caller && responded >= e.At - ExitTime && responded <= e.At),
+                    evidence.UnplannedExits.Any(e =>
+                        e.Host == previous.Caller && responded >= e.At - ExitTime && responded <= e.At),
                     evidence.ShardRestarts.Any(restart => restart.Interrupted(previous.Subscription, responded, readBy))));
             }
         }

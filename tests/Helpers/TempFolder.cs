@@ -24,13 +24,14 @@ public sealed class TempFolder : IDisposable
 
     public void Dispose()
     {
+        SqlitePools.ClearIn(Path);
         if (!TryDelete(Path))
         {
             StillInUse.Enqueue(Path);
         }
     }
 
-    /// <summary>Windows cannot delete a file that a pooled SQLite connection has open.</summary>
+    /// <summary>Windows cannot delete a file that is still open.</summary>
     private static bool TryDelete(string path)
     {
         try

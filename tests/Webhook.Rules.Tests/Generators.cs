@@ -22,6 +22,9 @@ internal static class Generators
     /// <summary>The random numbers for one case of a property test that does not use CsCheck.</summary>
     public static Random CreateRandom(int caseNumber) => new((Seed * 100_003) + caseNumber);
 
+    /// <summary>Names a case of <see cref="CreateRandom"/> in a failure's message, with the variable that repeats it.</summary>
+    public static string DescribeCase(int caseNumber) => $"TEST_SEED={Seed}, case {caseNumber}";
+
     private static int ReadSeed()
     {
         var text = Environment.GetEnvironmentVariable("TEST_SEED");
@@ -32,7 +35,8 @@ internal static class Generators
 
         return int.TryParse(text, CultureInfo.InvariantCulture, out var seed)
             ? seed
-            : throw new FormatException($"TEST_SEED must be a 32-bit integer, but is \"{text}\".");
+            : throw new FormatException(
+                $"TEST_SEED must be a 32-bit integer, but is \"{text}\". To repeat a failure of CsCheck, set CsCheck_Seed.");
     }
 
     /// <summary>Each thread has another stream, so a case depends only on the state, which a failure prints.</summary>

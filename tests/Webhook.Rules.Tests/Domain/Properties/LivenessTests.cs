@@ -34,7 +34,8 @@ public abstract class LivenessTests(bool hasQuickRetries)
     [Fact]
     [SystemTest]
     public void Sending_ends_and_the_newest_event_is_tried_in_random_timelines() =>
-        AssertNoViolation(1_000, Enumerable.Range(0, 1_000).Select(seed => ($"seed {seed}", RunRandom(seed))));
+        AssertNoViolation(
+            1_000, Enumerable.Range(0, 1_000).Select(number => (Generators.DescribeCase(number), RunRandom(number))));
 
     [Fact]
     public void Replayed_events_do_not_keep_the_newest_event_from_being_tried() => AssertNoViolation(
@@ -96,9 +97,9 @@ public abstract class LivenessTests(bool hasQuickRetries)
         return timeline.Delivered.ContainsKey(Good) ? Liveness.CheckSilence(subscription) : "the good event is not delivered";
     }
 
-    private string? RunRandom(int seed)
+    private string? RunRandom(int caseNumber)
     {
-        var random = Generators.CreateRandom(seed);
+        var random = Generators.CreateRandom(caseNumber);
         var at = TimeSpan.Zero;
         var events = Arrivals(random.Next(1, 14), 0)
             .ConvertAll(e => e with { At = at += TimeSpan.FromSeconds(Pick(0, 0, 0, 0, 1, 70, 299, 300, 900, 3_600)) });
@@ -131,7 +132,7 @@ public abstract class LivenessTests(bool hasQuickRetries)
 
         int Respond(string id, TimeSpan now)
         {
-            Assert.True(++posts < 2_000, $"Seed {seed}: sending never ends.");
+            Assert.True(++posts < 2_000, $"{Generators.DescribeCase(caseNumber)}: sending never ends.");
             return posts == 1 && isFirstDelivered ? 200 : responses[(isAlternating ? posts : Index(id)) % responses.Length];
         }
 

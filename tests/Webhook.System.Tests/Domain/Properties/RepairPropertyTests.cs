@@ -14,11 +14,12 @@ public sealed class RepairPropertyTests
     public void A_state_is_restored_only_onto_its_own_history_and_no_event_that_is_still_in_memory_is_lost()
     {
         var seen = new HashSet<string>();
-        for (var seed = 0; seed < 1_500; seed++)
+        for (var caseNumber = 0; caseNumber < 1_500; caseNumber++)
         {
-            var cluster = new ModelCluster(Generators.CreateRandom(seed), seen);
+            var cluster = new ModelCluster(Generators.CreateRandom(caseNumber), seen);
             var failure = Record.Exception(cluster.Run);
-            Assert.True(failure is null, $"Seed {seed}: {string.Join(", ", cluster.Steps)}\n{failure}");
+            Assert.True(
+                failure is null, $"{Generators.DescribeCase(caseNumber)}: {string.Join(", ", cluster.Steps)}\n{failure}");
         }
 
         Assert.Equal(["None", "Resend", "Restore", "discarded", "late write", "overtaken", "resent"], seen.Order(StringComparer.Ordinal));

@@ -13,21 +13,22 @@ public sealed class StatementPropertyTests
     [InlineData(DatabaseProvider.Sqlite, 1, 10)]
     [InlineData(DatabaseProvider.PostgreSql, 101, 1)]
     [InlineData(DatabaseProvider.MySql, 201, 1)]
-    public async Task A_statement_has_one_line_per_sequence_number_and_no_sweep_changes_it(string provider, int firstSeed, int seeds)
+    public async Task A_statement_has_one_line_per_sequence_number_and_no_sweep_changes_it(
+        string provider, int firstCase, int cases)
     {
-        foreach (var seed in Enumerable.Range(firstSeed, seeds))
+        foreach (var caseNumber in Enumerable.Range(firstCase, cases))
         {
             using var folder = new TempFolder();
             var database = await AnyDatabase.OpenEmptyAsync(provider, folder);
             await SchemaCreationService.CreateAsync(database, CancellationToken.None);
-            using var journal = new SimulatedJournal(database, $"seed-{seed}");
-            await new RandomHistory(journal, seed).RunAsync();
+            using var journal = new SimulatedJournal(database, $"case-{caseNumber}");
+            await new RandomHistory(journal, caseNumber).RunAsync();
         }
     }
 
-    private sealed class RandomHistory(SimulatedJournal journal, int seed)
+    private sealed class RandomHistory(SimulatedJournal journal, int caseNumber)
     {
-        private readonly Random _random = Generators.CreateRandom(seed);
+        private readonly Random _random = Generators.CreateRandom(caseNumber);
 
         /// <summary>The current owner's events by sequence number.</summary>
         private readonly SortedDictionary<long, ModelEvent> _model = [];
@@ -179,7 +180,9 @@ public sealed class StatementPropertyTests
 
         private void AssertSame(IEnumerable<string> expected, IEnumerable<string> actual, string problem) => Assert.True(
             expected.SequenceEqual(actual),
-            $"Seed {seed}, {journal.Now:O}: {problem}.\nMissing:\n{string.Join('\n', expected.Except(actual))}\nUnexpected:\n{string.Join('\n', actual.Except(expected))}");
+            $"{Generators.DescribeCase(caseNumber)}, {journal.Now:O}: {problem}.\n"
+                + $"Missing:\n{string.Join('\n', expected.Except(actual))}\n"
+                + $"Unexpected:\n{string.Join('\n', actual.Except(expected))}");
 
         private static string Format(StatementLine line) => $"{line.Event.Number},{line.Event.EventId},{line.Event.AcceptedAt:O},{line.Event.DeliveredAt:O},{line.State}";
 

@@ -6,7 +6,7 @@ namespace Webhook.Tests.Clustering;
 [HasSystemTests]
 public sealed class EvictionRulesTests
 {
-    private const int Seeds = 300;
+    private const int Cases = 300;
 
     private static readonly Dictionary<string, Action<SimulatedCluster, Random>> Scenarios = new()
     {
@@ -19,24 +19,25 @@ public sealed class EvictionRulesTests
     };
 
     [Fact]
-    public void Any_one_node_takes_over_from_dead_nodes() => Assert.Null(FindViolation(nameof(Any_one_node_takes_over_from_dead_nodes)));
+    public void Any_one_node_takes_over_from_dead_nodes() =>
+        AssertNoViolation(nameof(Any_one_node_takes_over_from_dead_nodes));
 
     [Fact]
     public void Outages_slow_databases_short_pauses_and_partitions_evict_nobody() =>
-        Assert.Null(FindViolation(nameof(Outages_slow_databases_short_pauses_and_partitions_evict_nobody)));
+        AssertNoViolation(nameof(Outages_slow_databases_short_pauses_and_partitions_evict_nobody));
 
     [Fact]
     public void Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node() =>
-        Assert.Null(FindViolation(nameof(Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node)));
+        AssertNoViolation(nameof(Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node));
 
     [Fact]
     public void Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits() =>
-        Assert.Null(FindViolation(nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits)));
+        AssertNoViolation(nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
 
     [Fact]
     [SystemTest]
     public void Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost() =>
-        Assert.Null(FindViolation(nameof(Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost)));
+        AssertNoViolation(nameof(Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost));
 
     [Fact]
     public void Time_without_own_heartbeats_does_not_count_against_a_member()
@@ -57,7 +58,7 @@ public sealed class EvictionRulesTests
     [Fact]
     [SystemTest]
     public void No_node_downs_itself_with_a_record_that_the_live_primary_lacks() =>
-        Assert.Null(FindViolation(nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks)));
+        AssertNoViolation(nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks));
 
     [Theory]
     [InlineData("server", "own", 100, true)]
@@ -101,18 +102,24 @@ public sealed class EvictionRulesTests
         "primary lacks", FindViolation(nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks), clause),
         StringComparison.Ordinal);
 
-    private static string? FindViolation(string scenario, string? withoutClause = null) => Enumerable.Range(0, Seeds)
-        .Select(seed =>
+    private static void AssertNoViolation(string scenario)
+    {
+        var violation = FindViolation(scenario);
+        Assert.True(violation is null, violation);
+    }
+
+    private static string? FindViolation(string scenario, string? withoutClause = null) => Enumerable.Range(0, Cases)
+        .Select(caseNumber =>
         {
-            var random = Generators.CreateRandom(seed);
-            var hasOlderNode = seed % 10 == 0
+            var random = Generators.CreateRandom(caseNumber);
+            var hasOlderNode = caseNumber % 10 == 0
                 && scenario is not (nameof(Any_one_node_takes_over_from_dead_nodes) or nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
             var cluster = new SimulatedCluster(
                 random, Math.Max(2, random.Next(6)), hasOlderNode, silence => Disable(silence, withoutClause), check => Disable(check, withoutClause),
                 outage => Disable(outage, withoutClause));
             cluster.Run(Between(random, 2, 12));
             Scenarios[scenario](cluster, random);
-            return cluster.Violation is { } violation ? $"Seed {seed}: {violation}" : null;
+            return cluster.Violation is { } violation ? $"{Generators.DescribeCase(caseNumber)}: {violation}" : null;
         })
         .FirstOrDefault(violation => violation is not null);
 

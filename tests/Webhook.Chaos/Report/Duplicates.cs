@@ -18,14 +18,15 @@ internal static class Duplicates
         var requests = evidence.Arrivals.ToLookup(a => a.Subscription);
         foreach (var deliveries in evidence.Arrivals.Where(a => a.Delivered).GroupBy(Reconciliation.KeyOf))
         {
-            // A duplicate means that the previous delivery was not recorded, so the cause must be near that delivery.
-            foreach (var previous in deliveries.OrderBy(a => a.At).SkipLast(1))
+            // A duplicate means that one of two deliveries was not recorded. Unless the network delayed it, that is the first.
+            var ordered = deliveries.OrderBy(a => a.At).ToList();
+            foreach (var (previous, repeat) in ordered.Zip(ordered.Skip(1)))
             {
                 var responded = previous.At + previous.Took;
                 var readBy = ReadBy(previous, requests[previous.Subscription], evidence.Timeout);
                 found.Add(new DuplicateDelivery(
                     previous,
-                    FindFault(evidence.Faults, previous, responded, readBy),
+                    FindFault(evidence.Faults, previous, responded, readBy) ?? FindDelayingCut(evidence.Faults, previous, repeat),
                     previous.Took >= evidence.Timeout || evidence.UnplannedTimeouts.Any(t => t.Event == deliveries.Key && t.IsNear(previous, evidence.Timeout)),
                     evidence.UnplannedExits.Any(e =>
                         e.Host == previous.Caller && responded >= e.At - ExitTime && responded <= e.At),
@@ -49,6 +50,26 @@ internal static class Duplicates
             if (faults[i].HitSenderOf(delivery)
                 && readBy >= faults[i].Began - RecordingTime
                 && responded <= faults[i].AffectsUntil + RecordingTime)
+            {
+                return i;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Returns the index of the cut that delayed the repeat, or null. The kernel retransmits a request that timed out during a
+    /// cut, even after its process has exited, so the request can arrive after another node has delivered the event.
+    /// </summary>
+    private static int? FindDelayingCut(IReadOnlyList<FaultRecord> faults, Arrival previous, Arrival repeat)
+    {
+        for (var i = 0; i < faults.Count; i++)
+        {
+            if (faults[i].Kind == FaultKind.Cut
+                && faults[i].HitSenderOf(repeat)
+                && previous.At >= faults[i].Began
+                && repeat.At <= faults[i].Ended + RecordingTime)
             {
                 return i;
             }

@@ -51,6 +51,13 @@ internal sealed class EvidenceBuilder
         return this;
     }
 
+    /// <summary>Names the node that sent the last request.</summary>
+    public EvidenceBuilder From(string host)
+    {
+        _arrivals[^1] = _arrivals[^1] with { Caller = host };
+        return this;
+    }
+
     public EvidenceBuilder Fault(
         FaultKind kind, double began, double ended, double? healed, string[] subscriptions, string? violation = null, int newerSnapshots = 0, long? lostRecords = null)
     {

@@ -18,7 +18,7 @@ internal static class Duplicates
         var requests = evidence.Arrivals.ToLookup(a => a.Subscription);
         foreach (var deliveries in evidence.Arrivals.Where(a => a.Delivered).GroupBy(Reconciliation.KeyOf))
         {
-            // A duplicate means that one of two deliveries was not recorded. Unless the network delayed it, that is the first.
+            // Either the previous delivery was not recorded, or the repeat is an older request that the network delayed.
             var ordered = deliveries.OrderBy(a => a.At).ToList();
             foreach (var (previous, repeat) in ordered.Zip(ordered.Skip(1)))
             {

@@ -59,7 +59,9 @@ public sealed class FaultFindingTests
     public void Another_nodes_delivery_may_be_repeated_only_by_a_request_that_a_cut_delayed(
         string kind, double first, double repeat, string repeatedBy, bool explained)
     {
-        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(first, Healthy, 0).Arrives(repeat, Healthy, 0).From(repeatedBy)
+        var run = new EvidenceBuilder().Receipt(Healthy, 0)
+            .Arrives(first, Healthy, 0)
+            .Arrives(repeat, Healthy, 0).From(repeatedBy)
             .Fault(Enum.Parse<FaultKind>(kind), 10, 50, healed: 60, [Healthy]).Targeting("127.0.0.2");
         Assert.Equal(explained, Assert.Single(run.Findings.Duplicates).Explained);
     }

@@ -20,7 +20,7 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
     public async Task Every_released_route_field_and_value_of_the_HTTP_API_is_still_described(string version)
     {
         var today = OpenApiFacts.Of(await shared.Node.GetAsync("/openapi/v1.json"));
-        var released = OpenApiFacts.Of(JsonSerializer.Deserialize<JsonElement>(new ReleasedState(version).Read("openapi.json")));
+        var released = OpenApiFacts.Of(new ReleasedState(version).ReadJson("openapi.json.gz"));
         Assert.Contains("GET /v1/subscriptions/{id} answers 200 retry.due_at", released);
         Assert.Empty(released.Except(today));
     }

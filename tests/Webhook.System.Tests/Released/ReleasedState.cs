@@ -10,10 +10,10 @@ using Xunit.Sdk;
 
 namespace Webhook.Tests.Released;
 
-/// <summary>What a released version wrote and offered: the files in the folder that has its name, beside this one.</summary>
+/// <summary>A released version's fixtures, which are in the folder that is named after the version.</summary>
 internal sealed record ReleasedState(string Version)
 {
-    /// <summary>All that there are.</summary>
+    /// <summary>Oldest first.</summary>
     public static IReadOnlyList<string> Versions { get; } =
         [.. Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).OrderBy(System.Version.Parse)];
 
@@ -31,12 +31,18 @@ internal sealed record ReleasedState(string Version)
     public IReadOnlyList<string> Lines(string file) => File.ReadAllLines(PathOf(file));
 
     /// <summary>What a database holds; <paramref name="name"/> is <c>sqlite</c> or <c>postgresql</c>.</summary>
-    public JsonElement ContentsOf(string name) => JsonSerializer.Deserialize<JsonElement>(Read($"{name}.json"));
+    public JsonElement ContentsOf(string name) => ReadJson($"{name}.json.gz");
+
+    public JsonElement ReadJson(string gzipFile)
+    {
+        using var json = Decompress(gzipFile);
+        return JsonSerializer.Deserialize<JsonElement>(json);
+    }
 
     /// <summary>Puts a copy of the SQLite file and its keys into a folder.</summary>
     public void CopySqlite(TempFolder folder)
     {
-        using (var packed = new GZipStream(File.OpenRead(PathOf("webhook.db.gz")), CompressionMode.Decompress))
+        using (var packed = Decompress("webhook.db.gz"))
         using (var file = File.Create(folder.File))
         {
             packed.CopyTo(file);
@@ -45,11 +51,11 @@ internal sealed record ReleasedState(string Version)
         CopyKeys(folder);
     }
 
-    /// <summary>Puts what the dump holds into an empty database.</summary>
+    /// <summary>Restores the PostgreSQL dump into an empty database.</summary>
     public async Task RestoreAsync(NodeDatabase database, TempFolder folder)
     {
         var script = Path.Combine(folder.Path, "postgresql.sql");
-        await using (var packed = new GZipStream(File.OpenRead(PathOf("postgresql.sql.gz")), CompressionMode.Decompress))
+        await using (var packed = Decompress("postgresql.sql.gz"))
         await using (var file = File.Create(script))
         {
             await packed.CopyToAsync(file);
@@ -61,7 +67,7 @@ internal sealed record ReleasedState(string Version)
             "--set=ON_ERROR_STOP=1", "--quiet", "--no-psqlrc", $"--file={script}");
     }
 
-    /// <summary>The payload under which an event was handed over, as it is sent: its number follows from its id.</summary>
+    /// <summary>Rebuilds a stored event in its canonical form. The learner's number is derived from the event id.</summary>
     public RenderedEvent EventOf(string subscription, string eventId)
     {
         var number = eventId.Sum(c => c) % 997;
@@ -86,6 +92,8 @@ internal sealed record ReleasedState(string Version)
         Assert.Null(fault);
         return canonical!;
     }
+
+    private GZipStream Decompress(string file) => new(File.OpenRead(PathOf(file)), CompressionMode.Decompress);
 
     private void CopyKeys(TempFolder folder)
     {

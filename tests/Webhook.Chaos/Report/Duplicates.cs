@@ -68,6 +68,7 @@ internal static class Duplicates
         {
             if (faults[i].Kind == FaultKind.Cut
                 && faults[i].HitSenderOf(repeat)
+                && repeat.SentAt <= previous.At
                 && previous.At >= faults[i].Began
                 && repeat.At <= faults[i].Ended + RecordingTime)
             {

@@ -82,6 +82,8 @@ internal sealed record Findings
 
     public required IReadOnlyCollection<string> SecondWriters { get; init; }
 
+    public required IReadOnlyCollection<string> TwoOwners { get; init; }
+
     public required long DeletedRecords { get; init; }
 
     public required IReadOnlyCollection<UnplannedExit> UnplannedExits { get; init; }

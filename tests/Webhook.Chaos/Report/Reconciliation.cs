@@ -50,6 +50,7 @@ internal static class Reconciliation
             SenderFailures = failures.CountBy(e => e.Result).ToDictionary(),
             LongestReceipt = evidence.Ledger.Select(e => e.Waited).DefaultIfEmpty().Max(),
             SecondWriters = evidence.SecondWriters,
+            TwoOwners = [.. Ownership.FindOverlaps(evidence.Arrivals)],
             DeletedRecords = evidence.DeletedRecords,
             UnplannedExits = evidence.UnplannedExits,
             UnplannedTimeouts = evidence.UnplannedTimeouts.Count,

@@ -23,6 +23,7 @@ internal static class ReportTable
         table.AddRow("Corrupted requests", $"{findings.Corrupted.Count}", "0");
         table.AddRow("Early retries", $"{findings.Early.Count}", "0");
         table.AddRow("Second writers", $"{findings.SecondWriters.Count}", "0");
+        table.AddRow("Two owners", $"{findings.TwoOwners.Count}", "0");
         table.AddRow("Sender failures", $"{findings.SenderFailures.Values.Sum()}", "0");
         table.AddRow("Unplanned exits", $"{findings.UnplannedExits.Count}", "");
         table.AddRow("Unplanned timeouts", $"{findings.UnplannedTimeouts}", "");

@@ -18,6 +18,7 @@ internal static class Verdict
         CheckNone("Corrupted requests", findings.Corrupted);
         CheckNone("Early retries", findings.Early);
         CheckNone("Actors with a second writer", findings.SecondWriters);
+        CheckNone("Subscriptions with two owners", findings.TwoOwners);
         Check(findings.SenderFailures.Count == 0, $"Sender failures: {string.Join(", ", findings.SenderFailures.Select(f => $"{f.Key} ({f.Value})"))}.");
         foreach (var (i, finding) in findings.Faults.Index())
         {

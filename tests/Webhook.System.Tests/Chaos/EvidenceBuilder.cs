@@ -58,6 +58,13 @@ internal sealed class EvidenceBuilder
         return this;
     }
 
+    /// <summary>Sets the last request's <c>webhook-timestamp</c>.</summary>
+    public EvidenceBuilder SentAt(int second)
+    {
+        _arrivals[^1] = _arrivals[^1] with { SentAt = At(second) };
+        return this;
+    }
+
     public EvidenceBuilder Fault(
         FaultKind kind, double began, double ended, double? healed, string[] subscriptions, string? violation = null, int newerSnapshots = 0, long? lostRecords = null)
     {

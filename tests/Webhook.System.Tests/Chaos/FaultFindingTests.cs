@@ -2,6 +2,7 @@ using Webhook.Chaos.Faults;
 
 namespace Webhook.Tests.Chaos;
 
+[Trait("Category", "Gate")]
 public sealed class FaultFindingTests
 {
     private const string Healthy = "healthy-0";
@@ -51,17 +52,18 @@ public sealed class FaultFindingTests
     }
 
     [Theory]
-    [InlineData(nameof(FaultKind.Cut), 30, 50.5, "127.0.0.2", true)]
-    [InlineData(nameof(FaultKind.Cut), 30, 50.5, "127.0.0.1", false)]
-    [InlineData(nameof(FaultKind.Cut), 30, 55, "127.0.0.2", false)]
-    [InlineData(nameof(FaultKind.Cut), 5, 50.5, "127.0.0.2", false)]
-    [InlineData(nameof(FaultKind.Isolate), 30, 50.5, "127.0.0.2", false)]
+    [InlineData(nameof(FaultKind.Cut), 30, 11, 50.5, "127.0.0.2", true)]
+    [InlineData(nameof(FaultKind.Cut), 30, 50, 50.5, "127.0.0.2", false)]
+    [InlineData(nameof(FaultKind.Cut), 30, 11, 50.5, "127.0.0.1", false)]
+    [InlineData(nameof(FaultKind.Cut), 30, 11, 55, "127.0.0.2", false)]
+    [InlineData(nameof(FaultKind.Cut), 5, 4, 50.5, "127.0.0.2", false)]
+    [InlineData(nameof(FaultKind.Isolate), 30, 11, 50.5, "127.0.0.2", false)]
     public void Another_nodes_delivery_may_be_repeated_only_by_a_request_that_a_cut_delayed(
-        string kind, double first, double repeat, string repeatedBy, bool explained)
+        string kind, double first, int sent, double repeat, string repeatedBy, bool explained)
     {
         var run = new EvidenceBuilder().Receipt(Healthy, 0)
             .Arrives(first, Healthy, 0)
-            .Arrives(repeat, Healthy, 0).From(repeatedBy)
+            .Arrives(repeat, Healthy, 0).From(repeatedBy).SentAt(sent)
             .Fault(Enum.Parse<FaultKind>(kind), 10, 50, healed: 60, [Healthy]).Targeting("127.0.0.2");
         Assert.Equal(explained, Assert.Single(run.Findings.Duplicates).Explained);
     }

@@ -3,6 +3,7 @@ using Webhook.Chaos.Report;
 
 namespace Webhook.Tests.Chaos;
 
+[Trait("Category", "Gate")]
 public sealed class ReconciliationTests
 {
     private const string Healthy = "healthy-0";

@@ -74,6 +74,27 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
+    public void A_released_contact_link_still_opens()
+    {
+        var ring = new EphemeralDataProtectionProvider();
+        var token = ring.CreateProtector("Webhook.Subscriptions.ContactLink").ToTimeLimitedDataProtector().Protect(
+            """{"SubscriptionId":"customer-1","Generation":1,"IssuedBy":"ops","Revocations":2,"Contact":"0a1b"}""",
+            DateTimeOffset.UtcNow.AddDays(1));
+        Assert.Equal(Link with { Revocations = 2, Contact = "0a1b" }, new CustomerLinks(ring).Decrypt(token)?.Link);
+    }
+
+    [Fact]
+    public void A_released_invitation_still_opens()
+    {
+        var ring = new EphemeralDataProtectionProvider();
+        var token = ring.CreateProtector("Webhook.Subscriptions.Invitation").ToTimeLimitedDataProtector().Protect(
+            """{"SubscriptionId":"customer-1","IssuedBy":"ops","Revocations":2,"ValidFor":"3.00:00:00"}""",
+            DateTimeOffset.UtcNow.AddDays(1));
+        var expected = new Invitation("customer-1", "ops", Revocations: 2) { ValidFor = TimeSpan.FromDays(3) };
+        Assert.Equal(expected, new CustomerLinks(ring).DecryptInvitation(token)?.Invitation);
+    }
+
+    [Fact]
     public async Task Revocation_affects_only_existing_links()
     {
         await _node.CreateAsync("revoked-1", "https://example.com/hook");

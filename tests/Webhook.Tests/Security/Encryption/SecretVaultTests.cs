@@ -24,6 +24,30 @@ public sealed class SecretVaultTests
     }
 
     [Fact]
+    public void Secret_that_a_release_stored_can_be_decrypted()
+    {
+        var ring = new EphemeralDataProtectionProvider();
+        var stored = new Secret(ring.CreateProtector("Webhook.Subscriptions.Secret").Protect(Clear.Value)) { IsEncrypted = true };
+        Assert.Equal(Clear, new SecretVault(() => ring, TimeProvider.System).Decrypt(stored));
+    }
+
+    [Fact]
+    public void Secrets_that_a_release_exported_can_be_imported()
+    {
+        var ring = new EphemeralDataProtectionProvider();
+        var export = ring.CreateProtector("Webhook.Subscriptions.Secret", "Webhook.Subscriptions.Export", "customer-1");
+        string[] fields = ["authorization", "secret", "previous_secret", "oauth.client_secret", "client_key", "headers.X-Key"];
+        var secrets = fields.ToDictionary(field => field, string? (field) => export.CreateProtector(field).Protect(Clear.Value));
+
+        var imported = new SecretVault(() => ring, TimeProvider.System)
+            .ImportAll("customer-1", SettingsChange.None with { EncryptedSecrets = secrets });
+
+        Assert.False(imported.IsRejected);
+        Assert.Empty(imported.Value.Undecryptable);
+        Assert.Equal(Clear, imported.Value.Change.Authorization.Value);
+    }
+
+    [Fact]
     public void Foreign_or_tampered_secret_cannot_be_decrypted_and_equals_nothing()
     {
         var vault = Vaults.InMemory();

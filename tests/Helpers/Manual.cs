@@ -2,12 +2,15 @@ using System.Text.RegularExpressions;
 
 namespace Webhook.Tests;
 
-/// <summary>README, CONTRIBUTING and all pages of <c>docs/</c>.</summary>
+/// <summary>README, CONTRIBUTING, the changelog and all pages of <c>docs/</c>.</summary>
 internal static class Manual
 {
+    private static readonly string[] RootPages = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md"];
+
     public static IReadOnlyList<Page> Pages { get; } =
     [
-        .. Directory.GetFiles(Repository.Root, "*.md").Concat(Directory.GetFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories))
+        .. RootPages.Select(name => Repository.PathOf(name))
+            .Concat(Directory.GetFiles(Repository.PathOf("docs"), "*.md", SearchOption.AllDirectories))
             .Select(path => new Page(Path.GetRelativePath(Repository.Root, path), File.ReadAllText(path))),
     ];
 }

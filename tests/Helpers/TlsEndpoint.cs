@@ -25,7 +25,7 @@ internal sealed class TlsEndpoint : IAsyncDisposable
         certificate.Dispose();
         // Offline: this process must not fetch what the certificate names, either.
         var sent = new SslServerAuthenticationOptions { ServerCertificateContext = SslStreamCertificateContext.Create(_certificate, intermediates, offline: true), CipherSuitesPolicy = suites };
-        var builder = WebApplication.CreateSlimBuilder();
+        var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         builder.Logging.ClearProviders();
         builder.WebHost.UseKestrelHttpsConfiguration();
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0, l =>

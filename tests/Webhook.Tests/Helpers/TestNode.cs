@@ -6,7 +6,6 @@ using Akka.Hosting;
 using Akka.Persistence;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
@@ -54,8 +53,7 @@ internal sealed class TestNode : IAsyncDisposable
     {
         var options = new WebhookOptions();
         options.Remoting.Port = 0;
-        var builder = Microsoft.Extensions.Hosting.Host.CreateApplicationBuilder();
-        builder.Logging.ClearProviders();
+        var builder = Microsoft.Extensions.Hosting.Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddHealthChecks();
         builder.Services.AddAkka(NetworkSetup.SystemName, akka => akka
             .WithWebhookNetwork(options.Cluster, options.Remoting)

@@ -1,4 +1,3 @@
-using Microsoft.AspNetCore.Builder;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Hosting.Options;
 
@@ -66,7 +65,8 @@ public sealed class SettingsFileTests : IDisposable
     public async Task Settings_are_loaded_from_a_folder_with_one_file_per_setting()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Webhook__Delivery__Retries"), $"7{Environment.NewLine}");
-        var builder = WebApplication.CreateBuilder([$"--Webhook:SettingsPath={_folder.Path}", "--Webhook:Delivery:Timeout=10s"]);
+        var builder = SettingsFiles.CreateBuilder(
+            [$"--Webhook:SettingsPath={_folder.Path}", "--Webhook:Delivery:Timeout=10s"]);
         SettingsFiles.AddFolder(builder.Configuration);
         Assert.Equal(("7", "10s"), (builder.Configuration["Webhook:Delivery:Retries"], builder.Configuration["Webhook:Delivery:Timeout"]));
         Assert.Contains(SettingsFiles.LoadedPaths(builder.Configuration), path => Path.TrimEndingDirectorySeparator(path) == _folder.Path);
@@ -77,7 +77,8 @@ public sealed class SettingsFileTests : IDisposable
     {
         var here = Path.GetRelativePath(Environment.CurrentDirectory, _folder.File);
         File.WriteAllText(here, "");
-        var builder = WebApplication.CreateBuilder([$"--Kestrel:Certificates:Default:Path={here}", "--Kestrel:Certificates:Default:KeyPath=beside.key"]);
+        var builder = SettingsFiles.CreateBuilder(
+            [$"--Kestrel:Certificates:Default:Path={here}", "--Kestrel:Certificates:Default:KeyPath=beside.key"]);
         SettingsFiles.FindCertificate(builder.Configuration);
         var certificate = builder.Configuration.GetSection("Kestrel:Certificates:Default");
         Assert.Equal((_folder.File, "beside.key"), (certificate["Path"], certificate["KeyPath"]));

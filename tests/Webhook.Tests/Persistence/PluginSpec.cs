@@ -6,7 +6,6 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Clustering;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
@@ -219,8 +218,7 @@ public abstract class PluginSpec : IAsyncLifetime
             await DatabaseSchema.CreateAsync(_database, []);
         }
 
-        var builder = Host.CreateApplicationBuilder();
-        builder.Logging.ClearProviders();
+        var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder.Services.AddAkka("plugins", akka => akka
             .AddHocon(NetworkSetup.Hocon, HoconAddMode.Prepend)
             .WithPersistence(_database)

@@ -6,12 +6,14 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Security;
 
-[Collection(nameof(WholeProcess))]
+[HasSystemTests]
 public sealed class ConnectionLimiterTests
 {
     private const int Beyond = 10;
 
     [Fact]
+    [SystemTest]
+    [Trait("Category", "Gate")]
     public async Task Client_that_exhausts_its_connection_limit_does_not_block_health_checks()
     {
         Linux.RequireLoopbackRange();

@@ -1,9 +1,9 @@
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
 using Microsoft.Extensions.Options;
+using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Telemetry;
 
 namespace Webhook.Tests.Telemetry;
@@ -17,7 +17,7 @@ public sealed class LogSetupTests
     [InlineData("simple", false, "--Logging:Console:FormatterOptions:SingleLine=false")]
     public void Console_uses_single_line_output_unless_configured_otherwise(string formatter, bool isSingleLine, params string[] settings)
     {
-        var builder = WebApplication.CreateBuilder(settings);
+        var builder = SettingsFiles.CreateBuilder(settings);
         builder.AddWebhookLogging();
         using var services = builder.Services.BuildServiceProvider();
         Assert.Equal(formatter, services.GetRequiredService<IOptionsMonitor<ConsoleLoggerOptions>>().CurrentValue.FormatterName);
@@ -54,7 +54,8 @@ public sealed class LogSetupTests
 
     private static ServiceProvider BuildServices(string[] formatterOptions)
     {
-        var builder = WebApplication.CreateBuilder([.. formatterOptions.Select(option => $"--Logging:Console:FormatterOptions:{option}")]);
+        var builder = SettingsFiles.CreateBuilder(
+            [.. formatterOptions.Select(option => $"--Logging:Console:FormatterOptions:{option}")]);
         builder.AddWebhookLogging();
         return builder.Services.BuildServiceProvider();
     }

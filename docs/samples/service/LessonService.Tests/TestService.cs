@@ -23,6 +23,9 @@ public sealed class TestService : WebApplicationFactory<Program>
 
     protected override void ConfigureWebHost(IWebHostBuilder builder)
     {
+        // Otherwise every test would take a file watcher, of which Linux allows each user only a few.
+        builder.UseSetting("hostBuilder:reloadConfigOnChange", "false");
+
         _database.Open();
         builder.UseSetting("ConnectionStrings:Lessons", _database.ConnectionString);
         builder.ConfigureTestServices(services => services.AddSingleton<ILessonEventSender>(Sender));

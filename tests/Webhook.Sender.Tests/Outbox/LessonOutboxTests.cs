@@ -13,6 +13,7 @@ using Webhook.Outbox;
 namespace Webhook.Tests.Outbox;
 
 [HasSystemTests]
+[Trait("Category", "Gate")]
 public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private readonly FakeLessonEventSender _cluster = new();

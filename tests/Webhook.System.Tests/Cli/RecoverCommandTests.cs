@@ -16,6 +16,7 @@ public sealed class RecoverCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Recovery_refuses_to_run_next_to_a_node_and_keeps_nodes_and_senders_out_while_it_runs()
     {
         var setup = new NodeSetup { Database = NodeDatabase.Sqlite(_folder.File), OperatorKey = "operator-key-of-the-recovery-test" };

@@ -22,6 +22,7 @@ public sealed class DatabaseFailoverTests
     private static readonly string Neighbour = Enumerable.Range(0, 10_000).Select(i => $"neighbour-{i}").First(id => ShardOf(id) == ShardOf(Customer));
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Events_that_a_lagging_standby_lacks_survive_a_shard_restart_and_the_loss_is_reported()
     {
         await using var primary = await PostgresServer.StartNewAsync();

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace Webhook.Tests.Clustering;
 
 [Collection(nameof(SharedCluster))]
+[Trait("Category", "Gate")]
 public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
 {
     [Fact]

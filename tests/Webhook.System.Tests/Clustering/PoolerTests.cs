@@ -32,6 +32,7 @@ public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedP
     [Theory]
     [InlineData(PoolMode.Transaction, 4)]
     [InlineData(PoolMode.Session, 45)]
+    [Trait("Category", "Gate")]
     public async Task Two_nodes_behind_a_pooler_know_each_subscription_and_deliver_each_event_once(PoolMode mode, int connections)
     {
         await using var pooler = await PgBouncer.StartAsync(await postgres.NewDatabaseAsync(), mode, connections);

@@ -16,6 +16,7 @@ public sealed class OpenIdSignInTests : IDisposable
     [Theory]
     [InlineData("realm_access.roles")]
     [InlineData("resource_access.webhook.roles")]
+    [Trait("Category", "Gate")]
     public async Task Users_get_their_role_from_the_identity_provider_and_are_logged_by_name(string claim)
     {
         using var provider = await OpenIdProvider.StartAsync($"{_url}/sign-in/callback");

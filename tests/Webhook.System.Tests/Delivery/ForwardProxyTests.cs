@@ -12,6 +12,7 @@ public sealed class ForwardProxyTests
     private const string Thanks = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task The_endpoint_gets_the_same_bytes_and_the_proxy_the_address_that_was_checked()
     {
         await using var proxy = await ProxyServer.StartForwardAsync();

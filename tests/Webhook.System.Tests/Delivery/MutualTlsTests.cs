@@ -26,6 +26,7 @@ public sealed class MutualTlsTests : IDisposable
     [Theory]
     [InlineData("TLSv1.2")]
     [InlineData("TLSv1.3")]
+    [Trait("Category", "Gate")]
     public async Task No_subscription_benefits_from_the_certificate_or_CA_of_another(string protocol)
     {
         await using var nginx = await StartAsync(protocol);

@@ -19,6 +19,7 @@ public sealed partial class ReverseProxyTests
     private static readonly string Location = Repository.Read("docs", "samples", "ops", "nginx.conf");
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Redirects_links_and_cookies_use_HTTPS_behind_a_TLS_terminating_proxy()
     {
         await using var node = await StartAsync("127.0.0.0/8");

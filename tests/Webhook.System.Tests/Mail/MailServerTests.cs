@@ -17,6 +17,7 @@ public sealed class MailServerTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_test_message_shows_whether_the_settings_work_and_never_the_password()
     {
         Linux.Require("SSL_CERT_FILE");

@@ -16,6 +16,7 @@ public sealed class RelayTests
     private readonly List<string> _committed = [];
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Exactly_the_committed_rows_arrive_despite_a_wrong_key_a_kill_an_outage_and_a_restore()
     {
         using var folder = new TempFolder();

@@ -3,6 +3,7 @@ using System.Xml.Linq;
 
 namespace Webhook.Tests.Packaging;
 
+[Trait("Category", "Gate")]
 public sealed class SenderPackageTests : IDisposable
 {
     private readonly TempFolder _folder = new();

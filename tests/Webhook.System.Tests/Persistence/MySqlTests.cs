@@ -15,6 +15,7 @@ using Webhook.Persistence.MySql;
 namespace Webhook.Tests.Persistence;
 
 /// <summary>MySQL-specific behaviour, tested against a real MariaDB or MySQL server with a case-insensitive default collation.</summary>
+[Trait("Category", "Gate")]
 public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, IClassFixture<MySqlTests.OwnServer>
 {
     private NodeDatabase _own = null!;

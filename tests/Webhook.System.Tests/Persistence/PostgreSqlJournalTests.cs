@@ -11,6 +11,7 @@ using Webhook.Persistence.PostgreSql;
 namespace Webhook.Tests.Persistence;
 
 /// <summary>The PostgreSQL journal, tested against a real server.</summary>
+[Trait("Category", "Gate")]
 public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLifetime, IClassFixture<SharedPostgres>
 {
     private Database _database = null!;

@@ -13,6 +13,7 @@ using Webhook.Messages.Serialization;
 namespace Webhook.Tests.Released;
 
 /// <summary>What released versions offered and wrote still works; there may be more.</summary>
+[Trait("Category", "Gate")]
 public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Theory]

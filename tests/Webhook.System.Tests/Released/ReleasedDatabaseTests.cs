@@ -19,14 +19,28 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
 
     private readonly TempFolder _folder = new();
 
+    /// <summary>A copy follows an upgrade, and interprets no records, so the oldest and the newest version suffice.</summary>
+    public static TheoryData<string, string> Copies => new()
+    {
+        { ReleasedState.Versions[0], CopyOnPostgreSql },
+        { ReleasedState.Previous.Version, CopyOnPostgreSql },
+        { "0.9.0", CopyOnMySql },
+        { ReleasedState.Previous.Version, CopyOnMySql },
+    };
+
     public void Dispose() => _folder.Dispose();
 
     [Theory]
     [EachReleased("sqlite")]
     [EachReleased("postgresql")]
-    [EachReleased(CopyOnPostgreSql)]
-    [EachReleased(CopyOnMySql, Since = "0.9.0")]
-    public async Task Released_database_opens_intact(string version, string database)
+    [Trait("Category", "Gate")]
+    public Task Released_database_opens_intact(string version, string database) => AssertIntactAsync(version, database);
+
+    [Theory]
+    [MemberData(nameof(Copies))]
+    public Task Copy_of_a_released_database_opens_intact(string version, string database) => AssertIntactAsync(version, database);
+
+    private async Task AssertIntactAsync(string version, string database)
     {
         var released = new ReleasedState(version);
         var postsAllowed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

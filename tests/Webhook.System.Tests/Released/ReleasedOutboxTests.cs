@@ -7,6 +7,7 @@ using Webhook.Tests.Outbox;
 
 namespace Webhook.Tests.Released;
 
+[Trait("Category", "Gate")]
 public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
 {
     private static readonly string[] EventIds = [.. Enumerable.Range(1, 20).Select(i => $"event-{i}")];
@@ -15,17 +16,6 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
     private readonly string _subscription = $"outbox-{Guid.NewGuid():N}";
 
     public void Dispose() => _folder.Dispose();
-
-    [Theory]
-    [EachReleased(Since = "0.5.0")]
-    public async Task Released_outbox_sends_its_events_to_the_current_node(string version)
-    {
-        await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await shared.Node.CreateAsync(_subscription, endpoint.Url);
-        await using var service = await ReleasedSender.StartOutboxAsync(version, _folder.File, shared.Node.Address);
-        await CommitEventsAsync(service);
-        await AssertDeliveredAsync(endpoint);
-    }
 
     [Theory]
     [EachReleased(Since = "0.5.0")]

@@ -3,6 +3,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Released;
 
+[Trait("Category", "Gate")]
 public sealed class ReleasedSenderTests
 {
     [Theory]

@@ -9,6 +9,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Released;
 
 /// <summary>Follows "Roll back" in <c>docs/upgrading.md</c>, from this build to the latest release.</summary>
+[Trait("Category", "Gate")]
 public sealed class RollbackTests
 {
     private const string Token = "Bearer their-token";

@@ -1,5 +1,6 @@
 namespace Webhook.Tests.Released;
 
+[Trait("Category", "Gate")]
 public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     [Fact]

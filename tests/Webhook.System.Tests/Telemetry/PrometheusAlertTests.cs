@@ -15,6 +15,7 @@ public sealed partial class PrometheusAlertTests
     private static readonly string Rules = Repository.Read("monitoring", "prometheus", "alerts.yaml");
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Promtool_accepts_the_rules_and_the_configuration_and_each_alert_fires_when_it_should_and_not_before()
     {
         var folder = Repository.PathOf("monitoring", "prometheus");

@@ -16,6 +16,7 @@ namespace Webhook.Tests.Actors;
 /// Records vanish behind the back of a running node, as they do when the database fails over to a standby that lagged behind.
 /// </summary>
 [HasSystemTests]
+[Trait("Category", "Gate")]
 public sealed class LostRecordsTests
     : IDisposable
 {

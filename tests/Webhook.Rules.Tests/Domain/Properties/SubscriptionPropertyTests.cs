@@ -6,6 +6,7 @@ namespace Webhook.Tests.Domain.Properties;
 /// Checks the rules against random sequences of commands, outcomes, late confirmations, crashes and clock jumps.
 /// </summary>
 [HasSystemTests]
+[Trait("Category", "Gate")]
 public class SubscriptionPropertyTests
 {
     private static readonly Gen<Step[]> Steps =

@@ -4,6 +4,7 @@ namespace Webhook.Tests.Domain;
 
 /// <summary>Throttling of an endpoint that worked recently and may only be busy.</summary>
 [HasSystemTests]
+[Trait("Category", "Gate")]
 public class ThrottlingTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

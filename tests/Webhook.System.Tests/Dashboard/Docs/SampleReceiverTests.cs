@@ -13,6 +13,7 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
     [InlineData("Python")]
     [InlineData("PHP")]
     [InlineData("C#")]
+    [Trait("Category", "Gate")]
     public async Task Each_sample_accepts_valid_signatures_even_during_rotation_and_refuses_forged_ones(string language)
     {
         await ReferenceLibrary.InstallAsync();

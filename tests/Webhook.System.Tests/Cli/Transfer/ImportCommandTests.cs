@@ -1,0 +1,137 @@
+using System.Net;
+using System.Text.Json;
+
+namespace Webhook.Tests.Cli.Transfer;
+
+public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
+{
+    private const string Url = "https://example.com/hook";
+    private const string Secret = "whsec_dGhlaXItZXhpc3Rpbmctc2lnbmluZy1zZWNyZXQ=";
+
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Every_bad_row_is_named_and_neither_a_bad_file_nor_a_dry_run_changes_anything()
+    {
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:AllowHttp=false");
+        var (code, _, error) = await ImportAsync(node, $"""
+            id;callback_url;secret;transformation;oauth.client_id;paused
+            good;{Url}
+            plain;http://example.com
+            good;{Url}
+            1,23E+11;{Url}
+            short;{Url};hunter2
+            syntax;{Url};;user.[
+            no-url
+            oauth;{Url};;;client
+            flag;{Url};;;;maybe
+            """);
+        Assert.Equal(1, code);
+        Assert.Matches(
+            "(?s)Line 3: callback_url.*Line 4: id.*line 2.*Line 5: id.*spreadsheet.*Line 6: secret.*Line 7: transformation.*Line 8: callback_url.*Line 9: oauth.*Line 10: paused",
+            error);
+        Assert.DoesNotContain("hunter2", error, StringComparison.Ordinal);
+
+        Assert.Matches("(?s)good\tcreate\tcallback_url.*1 to create", (await ImportAsync(node, $"id,callback_url\ngood,{Url}", "--dry-run")).Output);
+        Assert.Equal(HttpStatusCode.NotFound, (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/good")).Status);
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task An_empty_cell_leaves_a_setting_unchanged_and_a_cancelled_customer_stays_cancelled()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await PutAsync(node, "kept", new { callback_url = Url, authorization = "Bearer a", max_in_flight = 4 });
+        await node.CreateAsync("left", Url);
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/left/pause");
+        await node.SendAsync("left", "event-1");
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/left");
+
+        var (code, output, _) = await ImportAsync(node, $"id,callback_url,authorization,max_in_flight,secret,headers.X-Key\nkept,,,,{Secret},b\nleft,{Url},,,,");
+        Assert.Equal(0, code);
+        Assert.Matches("left .*cancelled", output);
+        Assert.DoesNotContain(Secret, output, StringComparison.Ordinal);
+        Assert.Matches("""authorization_set":true,"secret_set":true,"max_in_flight":4.*"X-Key""", $"{await node.GetAsync("/v1/subscriptions/kept")}");
+
+        const string reactivate = $"id,callback_url,cancelled\nleft,{Url}/new,false";
+        Assert.Contains("--discard", (await ImportAsync(node, reactivate)).Error, StringComparison.Ordinal);
+        Assert.Equal(0, (await ImportAsync(node, reactivate, "--discard", "true")).Code);
+        Assert.Equal(0, (await node.GetAsync("/v1/subscriptions/left")).GetProperty("undelivered").GetInt32());
+    }
+
+    [Fact]
+    public async Task Importing_an_export_restores_settings_and_states_and_names_the_missing_secrets()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await PutAsync(node, "0012", new { callback_url = Url, max_in_flight = 8, transformation = "@", contact_email = "it@example.com" });
+        await PutAsync(node, "secrets", new { callback_url = Url, authorization = "Bearer hunter2", secret = Secret, headers = new { A = "hunter2" } });
+        await PutAsync(node, "tokens", new { callback_url = Url, oauth = new { token_url = Url, client_id = "1E5", client_secret = "hunter2" } });
+        await Parallel.ForAsync(0, 110, async (i, _) => await node.CreateAsync($"plain-{i}", Url));
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/plain-1/pause");
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/plain-2");
+        var (json, csv) = (await ExportAsync(node, "--output", "json"), await ExportAsync(node));
+        Assert.DoesNotMatch("hunter2|whsec", json + csv);
+        Assert.Contains("113 unchanged", (await ImportAsync(node, csv)).Output, StringComparison.Ordinal);
+
+        // The state of an older backup.
+        await PutAsync(node, "0012", new { callback_url = $"{Url}/former", transformation = "", authorization = "Bearer old", headers = new { Old = "x" } });
+        await PutAsync(node, "secrets", new { contact_email = "old@example.com", headers = new { Old = "x" } });
+        await PutAsync(node, "tokens", new { oauth = new { scope = "old" } });
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/plain-1/resume");
+        await node.CreateAsync("plain-2", $"{Url}/former");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/plain-3/pause");
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/plain-4");
+        Assert.DoesNotContain("secrets again", (await ImportAsync(node, json)).Output, StringComparison.Ordinal);
+        Assert.Equal(json, await ExportAsync(node, "--output", "json"));
+
+        await using var empty = await ApiNode.StartAsync();
+        var report = JsonElement.Parse((await ImportAsync(empty, csv, "--output", "json")).Output).GetProperty("subscriptions").EnumerateArray();
+        Assert.Equal(
+            ["""secrets ["authorization","secret","headers.A"]""", """tokens ["oauth"]"""],
+            report.Where(s => s.GetProperty("missing_secrets").GetArrayLength() > 0).Select(s => $"{s.GetProperty("id")} {s.GetProperty("missing_secrets")}"));
+        Assert.Equal(2, (await ExportAsync(empty)).Split('\n').Except(csv.Split('\n')).Count());
+    }
+
+    [Theory]
+    [InlineData("{\"subscriptions\":[\n]}")]
+    [InlineData("id,callback_url\n")]
+    [Trait("Category", "Gate")]
+    public async Task A_file_without_subscriptions_is_an_error(string text)
+    {
+        var node = shared.Node;
+        var (code, _, error) = await ImportAsync(node, text);
+        Assert.Equal(1, code);
+        Assert.Contains("no subscriptions", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Another_OAuth_client_needs_its_secret_again()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await PutAsync(node, "tokens", new { callback_url = Url, oauth = new { token_url = Url, client_id = "new", client_secret = "hunter2" } });
+        var json = await ExportAsync(node, "--output", "json");
+        await PutAsync(node, "tokens", new { oauth = new { client_id = "former", client_secret = "hunter1" } });
+        Assert.Matches("(?s)secrets again.*tokens.*oauth.client_secret", (await ImportAsync(node, json)).Output);
+    }
+
+    private static Task<JsonElement> PutAsync(ApiNode node, string id, object settings) =>
+        node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
+
+    private static async Task<string> ExportAsync(ApiNode node, params string[] options)
+    {
+        var (code, output, error) = await CommandRunner.RunAsync(["subscription", "export", "--url", $"{node.Http.BaseAddress}", .. options]);
+        Assert.True(code == 0, error);
+        return output;
+    }
+
+    private async Task<(int Code, string Output, string Error)> ImportAsync(ApiNode node, string text, params string[] options)
+    {
+        var file = Path.Combine(_folder.Path, "subscriptions");
+        await File.WriteAllTextAsync(file, text);
+        return await CommandRunner.RunAsync(["subscription", "import", file, "--url", $"{node.Http.BaseAddress}", .. options]);
+    }
+}

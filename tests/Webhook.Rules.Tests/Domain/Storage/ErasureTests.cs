@@ -137,4 +137,34 @@ public sealed class ErasureTests
         Assert.Equal(TestSubscription.Epoch.AddHours(1), subscription.View.Retry!.DueAt);
         Assert.All(subscription.Durable.Attempts, attempt => Assert.Null(attempt.Excerpt));
     }
+
+    [Fact]
+    public void A_dropped_event_keeps_the_hash_by_which_an_erasure_finds_its_learner()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a", Payload);
+        subscription.Drop("a");
+        var dropped = Assert.Single(subscription.Recorded<EventDropped>());
+        Assert.Equal(LearnerHash.From(new LearnerKey("ann@example.com", "7")), dropped.Learner);
+    }
+
+    [Fact]
+    public void An_erasure_in_an_unknown_subscription_returns_not_found_and_writes_no_record()
+    {
+        var subscription = TestSubscription.Missing();
+        var reply = subscription.Do(new EraseLearnerEvents(TestSubscription.Id, new LearnerKey(null, "7"), []));
+        Assert.Equal(CommandError.NotFound, Assert.IsType<CommandRejected>(reply).Reason);
+        Assert.Empty(subscription.Journal);
+    }
+
+    [Fact]
+    public void An_unfinished_erasure_gets_a_temporary_rejection_when_the_actor_stops()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.AcceptLessons("a");
+        subscription.HoldsDeletions = true;
+        Assert.Null(subscription.Erase("a"));
+        subscription.Machine.Stopped();
+        Assert.Equal(CommandError.Unavailable, Assert.IsType<CommandRejected>(subscription.Answers[^1]).Reason);
+    }
 }

@@ -135,6 +135,19 @@ public sealed class FailoverTests
         Assert.Equal((0, 1), (state.Held.Count, state.LastNumber));
     }
 
+    [Fact]
+    public void A_state_needs_a_database_check_until_its_latest_record_is_verified()
+    {
+        Assert.False(TestSubscription.Missing().Machine.NeedsDatabaseCheck);
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        Assert.True(subscription.Machine.NeedsDatabaseCheck);
+        subscription.Machine.DatabaseVerified(subscription.Durable);
+        Assert.False(subscription.Machine.NeedsDatabaseCheck);
+        subscription.Finish("a", End.Ok);
+        Assert.True(subscription.Machine.NeedsDatabaseCheck);
+    }
+
     /// <summary>A subscription with most record types in its journal, 20 minutes after the epoch.</summary>
     private static TestSubscription Eventful()
     {

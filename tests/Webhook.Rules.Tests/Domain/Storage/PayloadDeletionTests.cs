@@ -83,4 +83,20 @@ public sealed class PayloadDeletionTests
         subscription.Restart();
         Assert.Equal(0, subscription.Durable.Held.Count);
     }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_dropped_or_erased_payload_is_deleted_despite_a_crash_before_the_snapshot(bool isErased)
+    {
+        var subscription = TestSubscription.Active();
+        subscription.AcceptLessons("a");
+        subscription.RefusesSnapshots = true;
+        _ = isErased ? subscription.Erase("a") : subscription.Drop("a");
+        Assert.Empty(subscription.Deleted);
+
+        subscription.RefusesSnapshots = false;
+        subscription.Restart();
+        Assert.Equal(["a"], subscription.Deleted);
+    }
 }

@@ -248,4 +248,54 @@ public class RecordingTests
         Assert.Empty(plan.Start);
         Assert.Null(plan.NextRetry);
     }
+
+    [Fact]
+    public void A_delivery_that_ends_while_another_is_being_written_is_not_repeated()
+    {
+        var subscription = TestSubscription.Brisk();
+        subscription.HoldsRecords = true;
+        subscription.Finish("a", End.Ok);
+        subscription.Pass(subscription.Policy.CoalescingDelay);
+        subscription.Finish("b", End.Ok);
+        subscription.Confirm();
+        Assert.Empty(subscription.Open);
+    }
+
+    [Fact]
+    public void The_oldest_unrecorded_delivery_still_blocks_attempts_after_an_earlier_record_is_confirmed()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.AcceptAll("a", "b", "c", "d");
+        subscription.HoldsRecords = true;
+        subscription.Finish("a", End.Ok);
+        subscription.Finish("b", End.Ok);
+        subscription.Seconds(1);
+        subscription.Finish("c", End.Ok);
+        subscription.Confirm(1);
+        Assert.Empty(subscription.Open);
+        subscription.Confirm();
+        Assert.Equal(["d"], subscription.OpenIds);
+    }
+
+    [Fact]
+    public void A_hand_off_records_buffered_deliveries_immediately()
+    {
+        var subscription = TestSubscription.Brisk();
+        subscription.Finish("a", End.Ok);
+        subscription.Finish("b", End.Ok);
+        subscription.HandOff();
+        Assert.Empty(subscription.OutboxIds);
+        Assert.True(subscription.HasStopped);
+    }
+
+    [Fact]
+    public void A_pause_withdraws_a_POST_that_is_waiting_for_a_permit_before_the_pause_is_durable()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.NoPermits = true;
+        subscription.Accept("a");
+        subscription.HoldsRecords = true;
+        subscription.Pause();
+        Assert.True(Assert.Single(subscription.Posts).IsWithdrawn);
+    }
 }

@@ -44,4 +44,19 @@ public class AttemptTests
         subscription.Finish("e0", End.Broken);
         Assert.Equal(["e299"], subscription.OpenIds);
     }
+
+    [Fact]
+    public void Neither_a_pause_nor_a_slow_earlier_POST_counts_as_lateness()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Pause();
+        subscription.AcceptAll("a", "b");
+        subscription.Minutes(10);
+        subscription.Resume();
+        subscription.Seconds(10);
+        subscription.Finish("a", End.Ok);
+        Assert.Equal(
+            [TestSubscription.Epoch.AddMinutes(10), subscription.Now],
+            subscription.Posts.Select(post => post.Attempt.EarliestStart));
+    }
 }

@@ -158,4 +158,19 @@ public class ConcurrentDeliveryTests
         Assert.InRange(subscription.View.Deferred, 300, 400);
         Assert.DoesNotContain(subscription.OutboxIds, id => id.StartsWith("good", StringComparison.Ordinal));
     }
+
+    [Fact]
+    public void The_search_for_another_learner_does_not_read_every_payload_of_a_long_queue()
+    {
+        var subscription = TestSubscription.Active(maxInFlight: 2);
+        subscription.Pause();
+        for (var i = 0; i < 300; i++)
+        {
+            subscription.Accept($"a{i}", """{"user":{"id":"1"}}""");
+        }
+
+        subscription.Accept("b", """{"user":{"id":"2"}}""");
+        subscription.Resume();
+        Assert.Equal(["a0"], subscription.OpenIds);
+    }
 }

@@ -165,4 +165,32 @@ public class DueTimeTests
         Assert.True(wait.IsOver(TestSubscription.Epoch + Interval));
         Assert.False(wait.IsOver(TestSubscription.Epoch + Interval - TimeSpan.FromTicks(1)));
     }
+
+    [Fact]
+    public void Setting_the_clock_back_to_between_two_refusals_does_not_lengthen_the_second_deferral()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Endpoint = _ => End.Refused;
+        subscription.Accept("a");
+        subscription.Minutes(3);
+        subscription.Accept("b");
+        subscription.Endpoint = _ => End.Ok;
+        subscription.JumpClock(TimeSpan.FromMinutes(-3));
+        subscription.Minutes(5);
+        Assert.Empty(subscription.OutboxIds);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_unloaded_subscription_retries_once_its_timer_has_fired_even_if_the_clock_was_set_back(bool hasFired)
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        subscription.Finish("a", End.Broken);
+        var kept = subscription.Machine.CreateEvictedState(subscription.Now + Interval);
+        subscription.JumpClock(TimeSpan.FromHours(-1));
+        subscription.Restart(evicted: kept with { IsDue = hasFired });
+        Assert.Equal(hasFired, subscription.Open.Any());
+    }
 }

@@ -68,4 +68,23 @@ public sealed class ErrorSummaryTests
         var state = TestSubscription.Suspended().Durable with { Attempts = [], LastError = $"HTTP 302 Found. Redirects to {Learner}." };
         Assert.Equal("HTTP 302 Found.", SubscriptionRules.Apply(state, new EventsErased(["a"], TestSubscription.Epoch)).LastError);
     }
+
+    [Fact]
+    public void A_firewall_challenge_keeps_its_error_but_loses_the_response()
+    {
+        var error = FirewallChallenge.Describe("AWS WAF", 202);
+        var attempt = new AttemptRecord("a", 1, TestSubscription.Epoch, 1, Outcome.Failed, 202, error, Learner, false);
+        Assert.Equal(attempt with { Excerpt = null }, attempt.WithoutResponse());
+    }
+
+    [Fact]
+    public void A_failed_token_request_keeps_its_error_kind_without_the_response()
+    {
+        var attempt = new AttemptRecord(
+            "a", 1, TestSubscription.Epoch, 1, Outcome.Failed, null, "OAuth token request failed.", Learner, false)
+        {
+            ErrorKind = ErrorKind.WrongAuthorization,
+        };
+        Assert.Equal(ErrorKind.WrongAuthorization, attempt.WithoutResponse().ErrorKind);
+    }
 }

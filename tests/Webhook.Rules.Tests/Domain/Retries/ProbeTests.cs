@@ -291,6 +291,45 @@ public class ProbeTests
         Assert.Equal([typeof(EventRefused), typeof(EventsDelivered)], subscription.Unconfirmed.Select(e => e.GetType()));
     }
 
+    [Fact]
+    public void A_refused_probe_parks_nothing_if_the_endpoint_has_accepted_nothing()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Endpoint = _ => End.Refused;
+        subscription.Accept("a");
+        subscription.Minutes(14);
+        subscription.Endpoint = _ => null;
+        subscription.Minutes(1);
+        subscription.Accept("b");
+        subscription.Finish("a", End.Refused);
+        subscription.Finish("b", End.Refused);
+        Assert.Empty(subscription.ParkedIds);
+    }
+
+    [Fact]
+    public void A_concurrent_failure_is_recorded_even_if_the_probe_is_never_sent()
+    {
+        var subscription = TestSubscription.Active(maxInFlight: 2);
+        subscription.AcceptAll("a", "b", "probe");
+        subscription.NoPermits = true;
+        subscription.Finish("a", End.Broken);
+        subscription.Finish("b", End.Broken);
+        subscription.Drop("probe");
+        Assert.Equal(["a", "b"], subscription.Durable.Attempts.Select(attempt => attempt.EventId));
+        Assert.Equal(1, subscription.View.Retry!.Number);
+    }
+
+    [Fact]
+    public void Probes_keep_alternating_after_every_event_has_failed_as_a_probe()
+    {
+        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 5 });
+        subscription.AcceptAll("a", "b", "c");
+        subscription.Endpoint = _ => End.Broken;
+        subscription.Finish("a", End.Broken);
+        subscription.Minutes(15);
+        Assert.Equal(["c", "b", "c", "b"], subscription.Posts.Where(post => post.Attempt.IsProbe).Select(post => post.EventId));
+    }
+
     /// <summary>
     /// Six consecutive events were refused for the first time, which triggers a probe. All but the last of
     /// <paramref name="next"/> are in flight.

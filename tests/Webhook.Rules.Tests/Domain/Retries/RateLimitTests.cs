@@ -163,4 +163,28 @@ public class RateLimitTests
         subscription.Minutes(5);
         Assert.Equal(1, subscription.Durable.Retry?.Number);
     }
+
+    [Fact]
+    public void An_event_rejected_for_a_full_queue_does_not_cut_Retry_After_short()
+    {
+        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { EventLimit = 1, Retries = 0 });
+        subscription.Accept("a");
+        subscription.Finish("a", End.Busy(TimeSpan.FromMinutes(30), 503));
+        Assert.Equal(Phase.Suspended, subscription.Phase);
+        subscription.Accept("b");
+        Assert.Empty(subscription.Open);
+        subscription.Minutes(30);
+        Assert.Equal(["a"], subscription.OpenIds);
+    }
+
+    [Fact]
+    public void The_backoff_after_a_429_never_exceeds_the_interval()
+    {
+        var policy = TestSubscription.Standard with { Interval = TimeSpan.FromSeconds(3.5) };
+        var subscription = TestSubscription.Active(policy: policy);
+        subscription.Endpoint = _ => End.Busy(null);
+        subscription.Accept("a");
+        subscription.Seconds(7);
+        Assert.Equal([0, 1, 3, 6.5], subscription.Posts.Select(post => post.StartedAfter.TotalSeconds));
+    }
 }

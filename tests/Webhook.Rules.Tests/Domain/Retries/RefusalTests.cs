@@ -118,4 +118,17 @@ public class RefusalTests
         Assert.Equal(["a"], subscription.ParkedIds);
         Assert.Equal(["b"], subscription.OpenIds);
     }
+
+    [Fact]
+    public void Without_retries_a_delivery_from_before_the_refusal_does_not_park_the_event()
+    {
+        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
+        subscription.Accept("a");
+        subscription.Finish("a", End.Ok);
+        subscription.Minutes(10);
+        subscription.Accept("b");
+        subscription.Finish("b", End.Refused);
+        Assert.Empty(subscription.ParkedIds);
+        Assert.Equal(Phase.Suspended, subscription.Phase);
+    }
 }

@@ -121,4 +121,18 @@ public class RetryTests
         var early = subscription.InFlight.MarkDue(subscription.Durable, subscription.Now, subscription.Now);
         Assert.Empty(DeliveryPlanner.Next(subscription.Durable, subscription.Ahead, early, subscription.Now).Start);
     }
+
+    [Fact]
+    public void A_subscription_is_idle_only_without_a_scheduled_retry_or_a_running_deletion()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        subscription.Finish("a", End.Broken);
+        Assert.False(subscription.Machine.IsIdle(subscription.Now));
+        subscription.HoldsDeletions = true;
+        subscription.Drop("a");
+        Assert.False(subscription.Machine.IsIdle(subscription.Now));
+        subscription.EndDeletion();
+        Assert.True(subscription.Machine.IsIdle(subscription.Now));
+    }
 }

@@ -179,6 +179,17 @@ public class SuspensionTests
         Assert.Equal(Phase.Suspended, subscription.Phase);
     }
 
+    [Fact]
+    public void The_last_failure_suspends_only_after_a_concurrent_attempt_has_ended()
+    {
+        var subscription = TestSubscription.Active(maxInFlight: 2, TestSubscription.Standard with { Retries = 0 });
+        subscription.AcceptAll("a", "b");
+        subscription.Finish("a", End.Broken);
+        Assert.Equal(Phase.Delivering, subscription.Phase);
+        subscription.Finish("b", End.Broken);
+        Assert.Equal(Phase.Suspended, subscription.Phase);
+    }
+
     private static void AssertStillSuspended(TestSubscription subscription)
     {
         Assert.Equal(Phase.Suspended, subscription.Phase);

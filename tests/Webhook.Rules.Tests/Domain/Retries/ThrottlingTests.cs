@@ -171,6 +171,60 @@ public class ThrottlingTests
         Assert.Equal(["a", "d", "a", "c", "a", "b", "a", "d"], subscription.Posts.Select(p => p.EventId));
     }
 
+    [Fact]
+    public void An_error_after_a_delivery_that_is_still_buffered_gets_a_quick_retry_instead_of_a_probe()
+    {
+        var subscription = TestSubscription.Brisk();
+        subscription.Accept("c");
+        subscription.Finish("a", End.Ok);
+        subscription.Finish("b", End.Broken);
+        Assert.Empty(subscription.Open);
+        subscription.Seconds(2);
+        Assert.Equal(["b"], subscription.OpenIds);
+    }
+
+    [Fact]
+    public void A_new_event_does_not_give_a_throttled_endpoint_a_second_POST()
+    {
+        var subscription = Throttled(maxInFlight: 4);
+        subscription.Seconds(1);
+        subscription.AcceptAll("a", "b");
+        Assert.Equal(["a"], subscription.OpenIds);
+    }
+
+    [Fact]
+    public void A_throttled_endpoint_gets_its_pause_after_a_refusal_too()
+    {
+        var subscription = Throttled();
+        subscription.Seconds(1);
+        subscription.AcceptAll("a", "b");
+        subscription.Finish("a", End.Refused);
+        subscription.Seconds(2);
+        subscription.Finish("a", End.Refused);
+        Assert.Empty(subscription.Open);
+        subscription.Seconds(0.5);
+        Assert.Equal(["b"], subscription.OpenIds);
+    }
+
+    [Fact]
+    public void Throttling_does_not_count_as_lateness()
+    {
+        var subscription = Throttled();
+        subscription.Accept("a");
+        subscription.Seconds(0.5);
+        Assert.Equal(subscription.Now, Assert.Single(subscription.Open).Attempt.EarliestStart);
+    }
+
+    private static TestSubscription Throttled(int maxInFlight = 1)
+    {
+        var subscription = TestSubscription.Active(maxInFlight);
+        subscription.Accept("first");
+        subscription.Finish("first", End.Busy(null));
+        subscription.Seconds(1);
+        subscription.Finish("first", End.Ok);
+        return subscription;
+    }
+
     private static TestSubscription Delivered(string eventId, int maxInFlight = 1)
     {
         var subscription = TestSubscription.Active(maxInFlight);

@@ -242,6 +242,120 @@ public sealed class MemoryBudgetTests
         Assert.Equal((1, 1), (memory.Used, memory.WindowsUsed));
     }
 
+    [Fact]
+    public void Turns_and_recoveries_return_their_room()
+    {
+        var memory = new MemoryBudget(96 * Mebibyte, 96 * Mebibyte);
+        for (var i = 0; i < 50; i++)
+        {
+            var first = new MemoryBudget.Share(memory);
+            var second = new MemoryBudget.Share(memory);
+            var isGranted = false;
+            first.WaitForTurn(10 * Mebibyte, TestSubscription.Epoch, () => isGranted = true);
+            Assert.True(isGranted);
+            Assert.True(first.TryReserve(() => { }));
+            Assert.True(second.TryReserve(() => { }));
+            first.ClaimRoom(EventQueue.None, 10 * Mebibyte, 0);
+            first.Release();
+            second.Release();
+        }
+
+        new MemoryBudget.Share(memory).Hold(EventQueue.None, 80 * Mebibyte);
+        Assert.True(new MemoryBudget.Share(memory).MustWaitForRoom(10 * Mebibyte));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(Limit * 6 / 10)]
+    public void The_next_backlog_gets_its_turn_as_soon_as_the_backlog_ahead_leaves_the_line(int othersBytes)
+    {
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, othersBytes);
+        var ahead = new MemoryBudget.Share(_memory);
+        ahead.WaitForTurn(Limit * 8 / 10, TestSubscription.Epoch, () => { });
+        var isGranted = false;
+        new MemoryBudget.Share(_memory).WaitForTurn(Limit / 10, TestSubscription.Epoch, () => isGranted = true);
+        Assert.False(isGranted);
+
+        ahead.LeaveLine();
+        Assert.True(isGranted);
+    }
+
+    [Fact]
+    public void A_retained_state_does_not_keep_a_backlog_from_sending()
+    {
+        new MemoryBudget.Share(_memory, isRetained: true).Hold(EventQueue.None, Limit);
+        Assert.False(new MemoryBudget.Share(_memory).MustWaitForRoom(Limit / 10));
+    }
+
+    [Theory]
+    [InlineData(Limit, 0)]
+    [InlineData(0, 2 * Limit)]
+    public void The_hard_limits_still_apply_after_a_retained_state_is_released(int heldBytes, int windowBytes)
+    {
+        var memory = new MemoryBudget(Limit, Limit);
+        var retained = new MemoryBudget.Share(memory, isRetained: true);
+        retained.Hold(EventQueue.None, heldBytes, windowBytes);
+        retained.Release();
+        new MemoryBudget.Share(memory).Hold(EventQueue.None, heldBytes, windowBytes);
+        Assert.False(new MemoryBudget.Share(memory).TryReserve(() => { }));
+    }
+
+    [Fact]
+    public void A_waiting_recovery_keeps_its_place_when_another_request_arrives()
+    {
+        var running = new MemoryBudget.Share(_memory);
+        var first = new MemoryBudget.Share(_memory);
+        var admitted = new List<string>();
+        running.TryReserve(() => { });
+        first.TryReserve(() => admitted.Add("first"));
+        new MemoryBudget.Share(_memory).TryReserve(() => admitted.Add("second"));
+        first.TryReserve(() => admitted.Add("first"));
+        running.Release();
+        Assert.Equal(["first"], admitted);
+    }
+
+    [Fact]
+    public void Each_waiting_recovery_starts_once_unless_its_actor_has_stopped()
+    {
+        var memory = new MemoryBudget(96 * Mebibyte);
+        var others = new MemoryBudget.Share(memory);
+        var stopped = new MemoryBudget.Share(memory);
+        var admitted = new List<string>();
+        others.Hold(EventQueue.None, 96 * Mebibyte);
+        stopped.TryReserve(() => admitted.Add("stopped"));
+        new MemoryBudget.Share(memory).TryReserve(() => admitted.Add("waiting"));
+        stopped.Release();
+        others.Release();
+        Assert.Equal(["waiting"], admitted);
+    }
+
+    [Fact]
+    public void An_event_counts_with_its_overhead_and_a_refused_event_also_with_its_reason()
+    {
+        var subscription = Active();
+        subscription.Accept("a", new byte[100]);
+        Assert.Equal(100 + 512, MemoryBudget.Share.SizeOf(subscription.Durable.Held));
+        subscription.Finish("a", End.Refused);
+        Assert.Equal(100 + 512 + 512, MemoryBudget.Share.SizeOf(subscription.Durable.Held));
+    }
+
+    [Fact]
+    public void An_event_counts_while_it_is_buffered_behind_a_write()
+    {
+        var subscription = Active();
+        subscription.HoldsRecords = true;
+        subscription.Accept("a");
+        subscription.Accept("b", Payload);
+        Assert.InRange(_memory.Used * Limit, Payload.Length, Payload.Length + 2_000);
+    }
+
+    [Fact]
+    public void Buffered_events_count_when_a_backlog_claims_room()
+    {
+        new MemoryBudget.Share(_memory).ClaimRoom(EventQueue.None, arriving: Limit / 4, windowBytes: 0);
+        Assert.Equal(0.25, _memory.Used);
+    }
+
     private static string Payload { get; } = new('x', 60_000);
 
     private TestSubscription Active() => TestSubscription.Active(memory: _memory);

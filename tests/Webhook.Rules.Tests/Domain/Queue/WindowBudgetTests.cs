@@ -219,6 +219,87 @@ public sealed class WindowBudgetTests
         Assert.True(busy.MayGrowWindow(new AcceptEvent(TestSubscription.Id, "a", default)));
     }
 
+    [Theory]
+    [InlineData(1.24, false, false)]
+    [InlineData(1.25, true, false)]
+    [InlineData(1.5, true, true)]
+    public void The_budget_reports_when_windows_delay_work_and_when_they_are_used_up(double used, bool delays, bool isUsedUp)
+    {
+        Fill(used);
+        Assert.Equal((delays, isUsedUp), (_memory.AreWindowsDelayingWork, _memory.AreWindowsUsedUp));
+    }
+
+    [Fact]
+    public void A_subscription_stays_if_memory_was_freed_meanwhile_and_can_be_unloaded_later()
+    {
+        var idle = Idle();
+        Fill(1);
+        Fill(0.5);
+        idle.Confirm();
+        Assert.False(idle.Eviction.IsEvicted);
+
+        Fill(1);
+        idle.Confirm();
+        Assert.True(idle.Eviction.IsEvicted);
+    }
+
+    [Theory]
+    [InlineData("none")]
+    [InlineData("snapshot")]
+    [InlineData("old snapshots")]
+    [InlineData("payloads")]
+    public void A_subscription_can_be_unloaded_after_a_sweep_whichever_step_failed(string failedStep)
+    {
+        var idle = Idle();
+        idle.RefusesSnapshots = failedStep == "snapshot";
+        idle.KeepsOldSnapshots = failedStep == "old snapshots";
+        idle.KeepsPayloads = failedStep == "payloads";
+        idle.Do(new DeleteExpired(TestSubscription.Id, idle.Now));
+        Fill(1);
+        idle.Confirm();
+        Assert.True(idle.Eviction.IsEvicted);
+    }
+
+    [Fact]
+    public void Windows_that_were_resized_are_unloaded_every_time_the_budget_is_exceeded()
+    {
+        Fill(0.99);
+        for (var i = 0; i < 3; i++)
+        {
+            var share = new MemoryBudget.Share(_memory);
+            var isRequested = false;
+            share.Hold(EventQueue.None, 0, Mebibyte / 2);
+            share.SetEvictable(() => isRequested = true);
+            share.Hold(EventQueue.None, 0, 2 * Mebibyte);
+            Assert.True(isRequested);
+            share.Release();
+        }
+    }
+
+    [Fact]
+    public void A_test_delivery_postpones_unloading_which_would_reset_its_rate_limit()
+    {
+        var tested = Idle();
+        var other = Idle(writtenAfterMinutes: 1);
+        tested.Minutes(2);
+        tested.Do(new SendTest(TestSubscription.Id));
+        _others.Hold(EventQueue.None, 0, Budget - tested.Durable.Deduplication.Bytes);
+        tested.Confirm();
+        other.Confirm();
+        Assert.Equal((false, true), (tested.Eviction.IsEvicted, other.Eviction.IsEvicted));
+    }
+
+    [Fact]
+    public void Unloading_writes_the_exact_count_to_the_list()
+    {
+        var paused = TestSubscription.Active(memory: _memory);
+        paused.Pause();
+        paused.AcceptAll("a", "b");
+        Fill(1);
+        paused.Confirm();
+        Assert.Equal((true, 2), (paused.Eviction.IsEvicted, paused.ListRows[^1].Undelivered));
+    }
+
     private TestSubscription Idle(int writtenAfterMinutes = 0)
     {
         var subscription = TestSubscription.Active(memory: _memory);

@@ -1,3 +1,5 @@
+using Webhook.Domain.Commands;
+
 namespace Webhook.Tests.Domain;
 
 /// <summary>The contents of a subscription's list row, and when the row is written.</summary>
@@ -183,5 +185,31 @@ public class ListRowTests
         subscription.Minutes(5);
         subscription.Finish("a", End.Ok);
         Assert.Null(subscription.ListRows[^1].LastError);
+    }
+
+    [Theory]
+    [InlineData(false, 0)]
+    [InlineData(true, 1)]
+    public void A_query_rewrites_the_row_only_if_it_asks_for_a_refresh(bool refresh, int rows)
+    {
+        var subscription = TestSubscription.Active();
+        subscription.ListRows.Clear();
+        subscription.Do(new GetSubscription(TestSubscription.Id) { RefreshList = refresh });
+        Assert.Equal(rows, subscription.ListRows.Count);
+    }
+
+    [Fact]
+    public void A_single_queued_event_is_counted_unless_it_is_in_flight()
+    {
+        var paused = TestSubscription.Active();
+        paused.Pause();
+        paused.Accept("a");
+        paused.Seconds(10);
+        Assert.Equal(1, paused.ListRows[^1].Undelivered);
+
+        var sending = TestSubscription.Active();
+        sending.Accept("a");
+        sending.Seconds(10);
+        Assert.Equal(0, sending.ListRows[^1].Undelivered);
     }
 }

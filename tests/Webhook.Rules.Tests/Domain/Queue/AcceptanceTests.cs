@@ -184,5 +184,15 @@ public class AcceptanceTests
         Assert.Equal(isRetryable, Assert.IsType<Rejected>(subscription.Accept("c")).RetryAfter is not null);
     }
 
+    [Fact]
+    public void A_rejection_says_whether_to_create_or_to_reactivate_the_subscription()
+    {
+        var subscription = TestSubscription.Missing();
+        Assert.Contains("Create", Assert.IsType<Rejected>(subscription.Accept("a")).Detail, StringComparison.Ordinal);
+        subscription.Put(url: TestSubscription.Url);
+        subscription.Cancel();
+        Assert.Contains("Reactivate", Assert.IsType<Rejected>(subscription.Accept("a")).Detail, StringComparison.Ordinal);
+    }
+
     private static void AssertRejected(RejectReason reason, Receipt? receipt) => Assert.Equal(reason, Assert.IsType<Rejected>(receipt).Reason);
 }

@@ -227,6 +227,15 @@ public class DeduplicationWindowTests
         Assert.InRange(window.Bytes, allocated * 0.9, Math.Min(allocated * 1.1, maxBytes));
     }
 
+    [Fact]
+    public void A_large_window_is_not_copied_for_every_new_id()
+    {
+        var window = Remember(DeduplicationWindow.None, 0, 2_000, TestSubscription.Epoch);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        Remember(window, 2_000, 100, TestSubscription.Epoch);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10 * window.Bytes);
+    }
+
     /// <summary>Ids recur, and many of them differ only in ways that a parser of UUIDs ignores.</summary>
     private static string RandomId(Random random)
     {

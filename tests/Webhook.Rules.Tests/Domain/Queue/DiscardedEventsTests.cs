@@ -38,4 +38,18 @@ public class DiscardedEventsTests
         subscription.Cancel();
         Assert.Equal(reported, Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, discard: discard)).Discarded);
     }
+
+    [Fact]
+    public void A_long_list_names_unnumbered_events_by_id()
+    {
+        var numbered = Enumerable.Range(1, 1_000).Select(n => new DiscardedEvent(n, $"event-{n}"));
+        Assert.StartsWith("old, #1-#1000 ", DiscardedEvents.Describe([new(0, "old"), .. numbered]), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_list_of_the_longest_ids_stays_within_the_limit()
+    {
+        var events = Enumerable.Range(1, 100).Select(n => new DiscardedEvent(0, $"event-{n}".PadRight(128, 'x')));
+        Assert.InRange(DiscardedEvents.Describe(events)!.Length, DiscardedEvents.MaxLength / 2, DiscardedEvents.MaxLength);
+    }
 }

@@ -28,6 +28,44 @@ public class EventQueueTests
         Assert.Same(EventQueue.None, held.Enqueue(Event(2)).RemoveAll([Delivery(1), Delivery(2)]));
     }
 
+    [Fact]
+    public void A_replay_of_an_event_whose_record_was_lost_is_ignored() =>
+        Assert.Empty(EventQueue.None.Replay("lost", position: 2, payloadRecord: 2, TestSubscription.Epoch).Queued);
+
+    [Fact]
+    public void A_restored_queue_has_the_same_events_size_and_watermark()
+    {
+        var held = ParkedReplayedAndQueued();
+        var restored = EventQueue.Restore(held.Queued, held.Parked);
+        Assert.Equal(Facts(held), Facts(restored));
+        Assert.Equal((3, "e1"), (restored.FirstPending, restored.LastParked?.EventId));
+    }
+
+    [Fact]
+    public void Removing_a_batch_advances_the_watermark_past_a_replayed_event_and_keeps_the_last_parked_event()
+    {
+        var held = ParkedReplayedAndQueued().RemoveAll([Delivery(3), Delivery(4)]);
+        Assert.Equal((5, "e1"), (held.FirstPending, held.LastParked?.EventId));
+    }
+
+    // compat: 0.4
+    [Fact]
+    public void A_parked_event_from_an_older_version_is_numbered_and_stays_parked()
+    {
+        var held = EventQueue.None.Enqueue(Event(1)).Refuse("e1", deferral: null, delivered: 0);
+        Assert.True(held.HasUnnumbered);
+        var (numbered, _) = held.NumberFrom(7);
+        Assert.Equal(8, Assert.Single(numbered.Parked.Values).Number);
+        Assert.Empty(numbered.Queued);
+    }
+
+    /// <summary>Event 1 is parked, event 2 was replayed, and events 3 to 5 are queued behind it.</summary>
+    private static EventQueue ParkedReplayedAndQueued()
+    {
+        var events = Enumerable.Range(1, 5).Select(i => Event(i) with { Number = i, IsReplayed = i == 2 });
+        return events.Aggregate(EventQueue.None, (held, next) => held.Enqueue(next)).Refuse("e1", deferral: null, delivered: 0);
+    }
+
     private static QueuedEvent Event(int i) => new(i, i, $"e{i}", default, TestSubscription.Epoch, new byte[i], 0, null);
 
     private static EventDelivered Delivery(int i) => new(new AttemptRecord($"e{i}", i, TestSubscription.Epoch, 1, Outcome.Delivered, 200, null, "", false), true);

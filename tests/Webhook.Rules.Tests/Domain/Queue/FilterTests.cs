@@ -84,6 +84,15 @@ public class FilterTests
     public void A_filter_cannot_be_set_while_an_older_node_is_a_member(string filter, bool hasOlderMember, string? rejectedField) =>
         Assert.Equal(rejectedField, SettingsTable.CheckMembers(SettingsChange.None with { Filter = filter }, _ => hasOlderMember)?.Field);
 
+    [Fact]
+    public void A_filtered_event_does_not_report_the_queue_as_nearly_full()
+    {
+        Accept("out-1");
+        Assert.Empty(_state.Notifications.Waiting);
+        Accept("in-2");
+        Assert.Single(_state.Notifications.Waiting);
+    }
+
     private static AcceptEvent Event(string eventId) => new("a", eventId, "{}"u8.ToArray());
 
     private object? Accept(string eventId) => Run(Event(eventId));

@@ -47,6 +47,22 @@ public class ReasonTests
         Assert.Equal((422, null), (subscription.View.ParkedReason?.Status, subscription.View.ParkedReason?.Excerpt));
     }
 
+    [Fact]
+    public void The_reason_for_deferred_events_is_the_latest_refusal()
+    {
+        var subscription = Refusing("bad-400", "bad-409");
+        Assert.Equal(409, subscription.View.DeferredReason?.Status);
+    }
+
+    [Fact]
+    public void The_response_to_a_deferred_event_expires_too()
+    {
+        var subscription = Refusing("bad-422");
+        subscription.Minutes(1);
+        subscription.Do(new DeleteExpired(TestSubscription.Id, subscription.Now));
+        Assert.Equal((422, null), (subscription.View.DeferredReason?.Status, subscription.View.DeferredReason?.Excerpt));
+    }
+
     /// <summary>A subscription whose endpoint refuses each of these events with the status in its id.</summary>
     private static TestSubscription Refusing(params string[] eventIds)
     {

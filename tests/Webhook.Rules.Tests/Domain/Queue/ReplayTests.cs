@@ -258,6 +258,15 @@ public class ReplayTests
         Assert.Empty(subscription.OutboxIds);
     }
 
+    [Fact]
+    public void A_replay_conflicts_while_another_event_with_the_same_id_is_queued()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.AcceptAll("a", "reused");
+        var reply = subscription.Do(new ReplayDeliveredEvent(TestSubscription.Id, "reused", "{}"u8.ToArray()) { Number = 1 });
+        Assert.Equal(CommandError.Conflict, Assert.IsType<CommandRejected>(reply).Reason);
+    }
+
     private static TestSubscription Parked(params string[] eventIds)
     {
         var subscription = TestSubscription.Active(policy: ParksAtOnce);

@@ -196,7 +196,8 @@ public static class DeliveryPlanner
         var learners = new HashSet<ulong>();
         foreach (var attempt in inFlight.Attempts)
         {
-            if (attempt.Learner is { } learner)
+            // An attempt that started before the concurrency was raised has no hash.
+            if ((attempt.Learner ?? PayloadIds.HashLearner(attempt.Event.Payload)) is { } learner)
             {
                 learners.Add(learner);
             }

@@ -160,6 +160,16 @@ public class ConcurrentDeliveryTests
     }
 
     [Fact]
+    public void Raising_the_concurrency_during_a_POST_keeps_its_learners_order()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a1", """{"user":{"id":"1"}}""");
+        subscription.Accept("a2", """{"user":{"id":"1"}}""");
+        subscription.Put(maxInFlight: 2);
+        Assert.Equal(["a1"], subscription.OpenIds);
+    }
+
+    [Fact]
     public void The_search_for_another_learner_does_not_read_every_payload_of_a_long_queue()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);

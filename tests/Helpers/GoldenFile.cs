@@ -4,13 +4,13 @@ using Webhook.Messages.Serialization;
 namespace Webhook.Tests;
 
 /// <summary>
-/// One file for each manifest ever written: what was once written must be read for ever, and must be written the same. The
-/// files are made only when <c>WRITE_GOLDEN=1</c>.
+/// Each manifest has a golden file, which every later version must still read, and write byte for byte. Set
+/// <c>WRITE_GOLDEN=1</c> to create the files.
 /// </summary>
 internal static class GoldenFile
 {
     /// <summary>
-    /// Compares both ways: the value's bytes with the file, and what the file's bytes mean with the value. A variant is a second
+    /// Checks that the value serializes to the file's bytes, and that those bytes survive a round trip. A variant is a second
     /// file of the same manifest, for fields that were added later and may be left out.
     /// </summary>
     public static void Check(RecordTable table, string folder, object value, string? variant = null)
@@ -30,7 +30,7 @@ internal static class GoldenFile
         Assert.Equal(golden, table.Write(table.Read(golden, manifest)));
     }
 
-    /// <summary>What the file of a manifest means that is no longer written like this.</summary>
+    /// <summary>Deserializes the golden file of a format that this version reads, but no longer writes.</summary>
     public static object Read(RecordTable table, string folder, string manifest) => table.Read(File.ReadAllBytes(PathOf(folder, manifest, null)), manifest);
 
     /// <summary>The manifests that have a file.</summary>

@@ -4,13 +4,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace Webhook.Tests;
 
-/// <summary>A real endpoint that answers as the test says, and keeps and counts what it got. It has a path for each subscription.</summary>
+/// <summary>An HTTP endpoint that returns scripted responses and records its requests. Each subscription has a path.</summary>
 internal sealed class ScriptedEndpoint : LoopbackServer
 {
     private readonly ConcurrentQueue<Received> _received = new();
     private readonly Lock _recording = new();
 
-    /// <summary>How often each event was answered with 2xx.</summary>
+    /// <summary>How many 2xx responses each event got.</summary>
     private readonly ConcurrentDictionary<(string Subscription, string EventId), int> _delivered = new();
 
     private ScriptedEndpoint(Func<Received, Reply> answer, TimeSpan delay)
@@ -54,7 +54,7 @@ internal sealed class ScriptedEndpoint : LoopbackServer
 
     public Func<Received, Reply> Answer { get; set; }
 
-    /// <summary>Every POST that was answered, in the order of the answers.</summary>
+    /// <summary>Every POST that got a response, in the order of the responses.</summary>
     public IReadOnlyList<Received> All
     {
         get
@@ -75,7 +75,7 @@ internal sealed class ScriptedEndpoint : LoopbackServer
     /// <summary>How many deliveries were repeated ones.</summary>
     public int Duplicates => _delivered.Values.Sum(times => times - 1);
 
-    /// <summary>Starts an endpoint; by default it answers 200 at once.</summary>
+    /// <summary>Starts an endpoint, which by default returns 200 immediately.</summary>
     public static Task<ScriptedEndpoint> StartAsync(Func<Received, Reply>? answer = null, TimeSpan delay = default) =>
         StartAsync(new ScriptedEndpoint(answer ?? (_ => StatusCodes.Status200OK), delay));
 
@@ -97,10 +97,10 @@ internal sealed class ScriptedEndpoint : LoopbackServer
 /// <summary>One POST.</summary>
 internal sealed record Received(string Subscription, string WebhookId, byte[] Body, IReadOnlyDictionary<string, string> Headers, bool IsDelivered = false);
 
-/// <summary>What an endpoint answers; a status alone will do.</summary>
+/// <summary>A scripted response. A status code converts to it implicitly.</summary>
 internal readonly record struct Reply(int Status, string Text = "", string? RetryAfter = null)
 {
-    /// <summary>No answer at all.</summary>
+    /// <summary>The request hangs without a response.</summary>
     public static readonly Reply Never = new(0);
 
     public bool IsDelivery => Status is >= 200 and <= 299;

@@ -3,7 +3,7 @@ using Webhook.Harness.Waiting;
 
 namespace Webhook.Harness.Nodes;
 
-/// <summary>A node as operators run it: a process of its own, on fixed ports and a database that outlive it.</summary>
+/// <summary>A node in its own process. Its ports and its database stay the same across restarts.</summary>
 public sealed class NodeProcess : INode, IDisposable
 {
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(90);
@@ -13,11 +13,11 @@ public sealed class NodeProcess : INode, IDisposable
     private readonly LastLines _remarkable = new();
     private readonly StreamWriter? _log;
 
-    // Disposed with the node only: whoever asks whether it runs may still hold the life before.
-    private readonly List<Process> _lives = [];
+    // Earlier processes are disposed only with the node, because another thread may still be reading their state.
+    private readonly List<Process> _processes = [];
     private volatile Process? _process;
 
-    /// <summary>A node that is not started yet.</summary>
+    /// <summary>Creates the node without starting it.</summary>
     public NodeProcess(NodeSetup setup)
     {
         ArgumentNullException.ThrowIfNull(setup);
@@ -26,7 +26,7 @@ public sealed class NodeProcess : INode, IDisposable
         _log = setup.LogFile is null ? null : new StreamWriter(setup.LogFile, append: true) { AutoFlush = true };
     }
 
-    /// <summary>A node alone on SQLite that is not started yet.</summary>
+    /// <summary>Creates a single node on SQLite without starting it.</summary>
     /// <param name="settings">Further settings, as <c>--Webhook:…=…</c>.</param>
     public NodeProcess(params string[] settings)
         : this(new NodeSetup { Settings = settings })
@@ -39,22 +39,22 @@ public sealed class NodeProcess : INode, IDisposable
     /// <inheritdoc />
     public HttpClient Api { get; }
 
-    /// <summary>Where its own files are: the SQLite file and the keys beside it.</summary>
+    /// <summary>The folder with the SQLite file and the keys.</summary>
     public string Folder => _folder;
 
-    /// <summary>Where senders reach it.</summary>
+    /// <summary>The remoting address for senders.</summary>
     public string ContactPoint => Setup.ContactPoint;
 
-    /// <summary>The process id of the present life.</summary>
+    /// <summary>The id of the current process.</summary>
     public int ProcessId => Running.Id;
 
-    /// <summary>Whether it was started and has not ended since.</summary>
+    /// <summary>Whether the process has started and has not exited.</summary>
     public bool IsRunning => _process is { HasExited: false };
 
-    /// <summary>How the life that ended last did end; 128 and the signal's number when by a signal.</summary>
+    /// <summary>The last process's exit code; 128 plus the signal's number if a signal killed it.</summary>
     public int ExitCode => Running.ExitCode;
 
-    /// <summary>Memory that the process has resident, in bytes.</summary>
+    /// <summary>The process's resident memory.</summary>
     public long ResidentBytes
     {
         get
@@ -67,17 +67,17 @@ public sealed class NodeProcess : INode, IDisposable
     /// <inheritdoc />
     public string Output => _output.ToString();
 
-    /// <summary>The last warnings, errors and lines about the cluster, which tell why a node ended by itself.</summary>
+    /// <summary>The latest warnings, errors and cluster messages, which explain an unplanned exit.</summary>
     public string Remarkable => _remarkable.ToString();
 
     private Process Running => _process ?? throw new InvalidOperationException("The node was never started; call StartAsync first.");
 
     /// <summary>Starts the process and waits until it is ready.</summary>
-    /// <param name="faultPoint">Where it shall kill itself, as <c>name:pass</c>; null for nowhere.</param>
+    /// <param name="faultPoint">The fail point at which the node kills itself, as <c>name:pass</c>; null for none.</param>
     /// <param name="untilReady">Whether to wait; a node that dies while it recovers may never be ready.</param>
-    /// <param name="cancellation">Ends the waiting, not the node.</param>
-    /// <exception cref="TimeoutException">It was not ready within three minutes; the message holds what it printed.</exception>
-    /// <exception cref="InvalidOperationException">It ended by itself before it was ready, or still runs.</exception>
+    /// <param name="cancellation">Cancels the wait, but leaves the node running.</param>
+    /// <exception cref="TimeoutException">The node was not ready within three minutes. The message has its output.</exception>
+    /// <exception cref="InvalidOperationException">The node exited before it was ready, or is already running.</exception>
     public async Task StartAsync(string? faultPoint = null, bool untilReady = true, CancellationToken cancellation = default)
     {
         if (IsRunning)
@@ -90,7 +90,7 @@ public sealed class NodeProcess : INode, IDisposable
         start.Environment["Logging__LogLevel__Default"] = start.Environment["Logging__LogLevel__Akka"] = Setup.LogLevel;
         if (Setup.LogLevel is "Trace" or "Debug")
         {
-            // All there is, the web server's chatter included, which a node leaves out unless it is told otherwise.
+            // Include the HTTP server's and client's logs, which a node filters out by default.
             start.Environment["Logging__LogLevel__Microsoft.AspNetCore"] = start.Environment["Logging__LogLevel__System.Net.Http"] = Setup.LogLevel;
         }
 
@@ -105,7 +105,7 @@ public sealed class NodeProcess : INode, IDisposable
         }
 
         var process = Process.Start(start)!;
-        _lives.Add(process);
+        _processes.Add(process);
         _process = process;
         process.OutputDataReceived += (_, line) => Keep(line.Data);
         process.ErrorDataReceived += (_, line) => Keep(line.Data);
@@ -117,23 +117,23 @@ public sealed class NodeProcess : INode, IDisposable
         }
     }
 
-    /// <summary>SIGKILL: gone at once.</summary>
+    /// <summary>Sends SIGKILL.</summary>
     public void Kill() => Running.Kill();
 
-    /// <summary>SIGTERM: asks it to leave and end; <see cref="ExitedAsync"/> waits for that.</summary>
+    /// <summary>Sends SIGTERM, which starts a graceful shutdown. <see cref="ExitedAsync"/> waits for the exit.</summary>
     public void Terminate() => Running.Send(Signal.Terminate);
 
-    /// <summary>SIGHUP: its terminal was closed.</summary>
+    /// <summary>Sends SIGHUP, as closing a terminal does.</summary>
     public void HangUp() => Running.Send(Signal.Hangup);
 
-    /// <summary>SIGSTOP: it stands still until <see cref="Thaw"/>.</summary>
+    /// <summary>Sends SIGSTOP, which pauses the process until <see cref="Thaw"/>.</summary>
     public void Freeze() => Running.Send(Signal.Stop);
 
-    /// <summary>SIGCONT: it goes on.</summary>
+    /// <summary>Sends SIGCONT.</summary>
     public void Thaw() => Running.Send(Signal.Continue);
 
-    /// <summary>Waits until the process has ended; gives its exit code.</summary>
-    /// <exception cref="OperationCanceledException">It still ran after <paramref name="atMost"/>, by default 90 s.</exception>
+    /// <summary>Waits for the process to exit, and returns its exit code.</summary>
+    /// <exception cref="OperationCanceledException">No exit within <paramref name="atMost"/>, by default 90 s.</exception>
     public async Task<int> ExitedAsync(TimeSpan? atMost = null)
     {
         using var timeout = new CancellationTokenSource(atMost ?? ExitTimeout);
@@ -141,9 +141,9 @@ public sealed class NodeProcess : INode, IDisposable
         return Running.ExitCode;
     }
 
-    /// <summary>Waits until <c>/healthz/ready</c> says so.</summary>
-    /// <exception cref="TimeoutException">It was not ready in time; the message holds what it printed.</exception>
-    /// <exception cref="InvalidOperationException">It ended by itself.</exception>
+    /// <summary>Waits until <c>/healthz/ready</c> succeeds.</summary>
+    /// <exception cref="TimeoutException">The node was not ready in time. The message has its output.</exception>
+    /// <exception cref="InvalidOperationException">The node has exited.</exception>
     public Task UntilReadyAsync(TimeSpan atMost, CancellationToken cancellation = default) => Eventually.TrueAsync(
         () => !IsRunning
             ? throw new InvalidOperationException($"The node ended by itself with exit code {ExitCode}; it printed:\n{Output}")
@@ -161,7 +161,7 @@ public sealed class NodeProcess : INode, IDisposable
             Running.WaitForExit();
         }
 
-        _lives.ForEach(life => life.Dispose());
+        _processes.ForEach(process => process.Dispose());
         _log?.Dispose();
         Api.Dispose();
         Directory.Delete(_folder, recursive: true);

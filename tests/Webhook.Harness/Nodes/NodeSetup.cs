@@ -15,19 +15,19 @@ public sealed record NodeSetup
     /// <summary>Port of remoting; kept when the node is started again.</summary>
     public int RemotingPort { get; init; } = Ports.Free();
 
-    /// <summary>The database that the cluster shares; null gives the node a SQLite file that goes away with it.</summary>
+    /// <summary>The cluster's database; null for a temporary SQLite file.</summary>
     public NodeDatabase? Database { get; init; }
 
-    /// <summary>Nodes to join by, as <c>host:port</c>, the founder first; none: this node alone.</summary>
+    /// <summary>The seed nodes as <c>host:port</c>, of which the first bootstraps; empty for a single node.</summary>
     public IReadOnlyList<string> SeedNodes { get; init; } = [];
 
     /// <summary>An operator's key, which a node that listens beyond loopback needs; null leaves the interface open.</summary>
     public string? OperatorKey { get; init; }
 
-    /// <summary>Further settings, as <c>--Webhook:…=…</c>; they win over what else is set.</summary>
+    /// <summary>Settings as <c>--Webhook:…=…</c>, which override all other properties.</summary>
     public IReadOnlyList<string> Settings { get; init; } = [];
 
-    /// <summary>Environment variables beside those of this process.</summary>
+    /// <summary>Environment variables in addition to the inherited ones.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
     /// <summary>A <c>Webhook.Cluster.dll</c>, by default this build's, or the <c>webhook</c> of an unpacked archive.</summary>
@@ -40,13 +40,13 @@ public sealed record NodeSetup
     /// <summary>A command that takes a node's settings, such as <c>database recover</c>; empty to run the node.</summary>
     public IReadOnlyList<string> Command { get; init; } = [];
 
-    /// <summary>Words put before the command, such as those that run it in a network namespace; they must end in an exec.</summary>
+    /// <summary>A command prefix, such as <c>ip netns exec</c>. It must exec the node, so that signals reach it.</summary>
     public IReadOnlyList<string> Launcher { get; init; } = [];
 
-    /// <summary>A file that gets all that the node prints, over all its lives; null keeps only the last lines.</summary>
+    /// <summary>A file for the node's whole output, across restarts; null keeps only the last lines.</summary>
     public string? LogFile { get; init; }
 
-    /// <summary>The least level that it logs.</summary>
+    /// <summary>The minimum log level.</summary>
     public string LogLevel { get; init; } = "Information";
 
     /// <summary><c>host:port</c> of remoting.</summary>

@@ -14,18 +14,18 @@ public static class Eventually
     /// <summary>Waits for <paramref name="condition"/>.</summary>
     public static Task TrueAsync(Func<Task<bool>> condition, string what, int seconds = 30) => TrueAsync(condition, () => what, seconds);
 
-    /// <summary>Waits for <paramref name="condition"/>, on a busy machine three times as long as an idle one needs at most.</summary>
+    /// <summary>Waits up to three times <paramref name="seconds"/>, which is the limit for an idle machine.</summary>
     public static Task TrueAsync(Func<Task<bool>> condition, Func<string> what, int seconds = 30) => TrueAsync(condition, what, TimeSpan.FromSeconds(3 * seconds));
 
     /// <summary>Waits for <paramref name="condition"/>, at most <paramref name="timeout"/>.</summary>
     public static Task TrueAsync(Func<bool> condition, Func<string> what, TimeSpan timeout, CancellationToken cancellation = default) =>
         TrueAsync(() => Task.FromResult(condition()), what, timeout, cancellation);
 
-    /// <summary>Asks <paramref name="condition"/> again and again until it holds.</summary>
+    /// <summary>Polls <paramref name="condition"/> until it holds.</summary>
     /// <param name="condition">What is waited for.</param>
-    /// <param name="what">Says what did not happen, with what was seen until then.</param>
+    /// <param name="what">Describes the condition and the last observed state, for the timeout's message.</param>
     /// <param name="timeout">How long to wait.</param>
-    /// <param name="cancellation">Ends the waiting.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="TimeoutException">The condition did not hold in time.</exception>
     public static async Task TrueAsync(Func<Task<bool>> condition, Func<string> what, TimeSpan timeout, CancellationToken cancellation = default)
     {
@@ -37,7 +37,7 @@ public static class Eventually
                 throw new TimeoutException($"Not within {timeout.TotalSeconds:0} s: {what()}");
             }
 
-            // Asking costs processor time too, so what takes long is asked for less often.
+            // Polling costs CPU time, so long waits poll less often.
             await Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(watch.ElapsedMilliseconds / 20, 25, 200)), cancellation);
         }
     }

@@ -41,15 +41,15 @@ public sealed class ApiNode : IAsyncDisposable
 
     public ActorSystem System => _node.Services.GetRequiredService<ActorSystem>();
 
-    /// <summary>Its full remoting address, as members are listed.</summary>
+    /// <summary>The full remoting address, as in the member list.</summary>
     public string Address => Akka.Cluster.Cluster.Get(System).SelfAddress.ToString();
 
     public static Task<ApiNode> StartAsync(params string[] settings) => StartAsync(folder: null, settings);
 
-    /// <summary>A node on a folder that outlives it; null for one of its own.</summary>
+    /// <summary>Starts a node on a folder that a later node can reuse, or on a temporary folder if that is null.</summary>
     public static Task<ApiNode> StartAsync(TempFolder? folder, params string[] settings) => StartAsync(folder, static _ => { }, settings);
 
-    /// <summary>The same with services of the test's in the place of the node's own.</summary>
+    /// <summary>Starts a node in which the test's services replace the node's own.</summary>
     public static Task<ApiNode> StartAsync(TempFolder? folder, Action<IServiceCollection> replace, params string[] settings) =>
         LaunchAsync(folder, replace, ["--Webhook:Delivery:AllowHttp=true", "--Webhook:Delivery:AllowedNetworks:0=127.0.0.0/8", .. settings]);
 
@@ -83,7 +83,7 @@ public sealed class ApiNode : IAsyncDisposable
         .ConfigureOpenTelemetryMeterProvider(
             metrics => metrics.AddView("*", new MetricStreamConfiguration { CardinalityLimit = 200 }));
 
-    /// <summary>Makes a call; the answer's status and JSON.</summary>
+    /// <summary>Sends a request, and returns the response's status and JSON.</summary>
     public async Task<(HttpStatusCode Status, JsonElement Body)> CallAsync(
         HttpMethod method, string path, string? json = null, string? idempotencyKey = null, string contentType = "application/json")
     {

@@ -379,9 +379,9 @@ public sealed class JournalRecordTests
         Assert.Equal(state.Held.Queued.Values.Select(e => e.Payload.ToArray()), read.State.Held.Queued.Values.Select(e => e.Payload.ToArray()));
         var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(new SubscriptionSnapshot(Full() with { Deduplication = DeduplicationWindow.None, Held = EventQueue.None }, [])));
         Assert.NotNull(JournalRecords.Table.Read(Encoding.UTF8.GetBytes(text), JournalRecords.Snapshot));
-        // Without any list it would forget them all, and take each event a second time.
+        // A missing list of ids must fail, because an empty deduplication window would accept every event again.
         Assert.Throws<SerializationException>(() => JournalRecords.Table.Read(Encoding.UTF8.GetBytes(text.Replace(",\"remembered_ids\":[]", "", StringComparison.Ordinal)), JournalRecords.Snapshot));
-        // One byte less is another life's.
+        // A truncated snapshot must fail instead of yielding a different state.
         Assert.Throws<SerializationException>(() => JournalRecords.Table.Read(bytes[..^1], JournalRecords.Snapshot));
     }
 

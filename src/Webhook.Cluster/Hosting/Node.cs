@@ -73,9 +73,7 @@ public static partial class Node
     /// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
     public static WebApplication Create(string[] args) => Create(args, static _ => { });
 
-    /// <summary>
-    /// Builds a node with some services replaced. Fuzz tests use this overload to make sure that no endpoint is contacted.
-    /// </summary>
+    /// <summary>Builds a node without starting it, and lets the caller replace services and override options.</summary>
     /// <param name="args">Settings as command-line arguments.</param>
     /// <param name="replace">Registers the replacement services.</param>
     /// <param name="isOwnProcess">

@@ -45,11 +45,11 @@ public sealed record PostResult(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Reached { get; init; }
 
-    /// <summary>For tests only: why the endpoint may lose events although it returned 2xx.</summary>
+    /// <summary>Only for test deliveries: why the endpoint may lose events although it returned 2xx.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Warning { get; init; }
 
-    /// <summary>For tests only: the request and the response.</summary>
+    /// <summary>Only for test deliveries: the request and the response.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HttpTranscript? Transcript { get; init; }
 

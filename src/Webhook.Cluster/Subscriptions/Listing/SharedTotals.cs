@@ -35,7 +35,7 @@ public sealed class SharedTotals(
     {
         if (database.Engine.IsEmbedded)
         {
-            // SQLite serves a single node, so sharing would only add writes.
+            // SQLite serves one node, or a small trial cluster, so sharing would add writes and save little.
             return await CountAsync(cancellationToken);
         }
 

@@ -91,6 +91,22 @@ public sealed class WaitingBacklogTests : ActorSpec
     }
 
     [Fact]
+    public void Backlogs_that_are_asked_to_wait_a_minute_let_a_waiting_backlog_in()
+    {
+        StartBacklogs();
+        _others.Hold(EventQueue.None, RoomForOne);
+        foreach (var id in Customers[..2])
+        {
+            Posts.Next().Answer(200);
+            var post = Posts.Next();
+            Assert.Equal(id, post.Request.SubscriptionId);
+            post.Answer(429, TimeSpan.FromMinutes(1));
+        }
+
+        ExpectDrained("customer-3");
+    }
+
+    [Fact]
     public void A_backlog_that_is_handed_off_leaves_its_turn_to_the_next()
     {
         StartBacklogs();

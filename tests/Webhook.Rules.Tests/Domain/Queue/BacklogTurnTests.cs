@@ -48,6 +48,91 @@ public sealed class BacklogTurnTests
         Assert.Equal(["b"], backlog.OpenIds);
     }
 
+    [Theory]
+    [InlineData(429, 0, true)]
+    [InlineData(503, 0, true)]
+    [InlineData(429, 15, true)]
+    [InlineData(429, 16, false)]
+    [InlineData(503, 60, false)]
+    public void A_backlog_keeps_its_turn_only_during_a_short_wait(int status, int retryAfter, bool keepsTurn)
+    {
+        var backlog = StartDraining(_memory);
+        Fill(percent: 75);
+        backlog.Finish("b", End.Busy(TimeSpan.FromSeconds(retryAfter), status));
+        Assert.Equal((Phase.Waiting, keepsTurn), (backlog.Phase, !backlog.Eviction.IsEvicted));
+    }
+
+    [Fact]
+    public void Short_waits_without_a_delivery_do_not_keep_the_turn_forever()
+    {
+        var backlog = StartDraining(_memory);
+        Fill(percent: 75);
+        var busy = End.Busy(TimeSpan.FromSeconds(6));
+        backlog.Endpoint = _ => busy;
+        backlog.Finish("b", busy);
+        backlog.Seconds(6);
+        Assert.False(backlog.Eviction.IsEvicted);
+
+        backlog.Seconds(6);
+        Assert.True(backlog.Eviction.IsEvicted);
+    }
+
+    [Fact]
+    public void A_clock_that_is_set_back_does_not_make_a_long_wait_keep_the_turn()
+    {
+        var backlog = StartDraining(_memory);
+        Fill(percent: 75);
+        backlog.JumpClock(TimeSpan.FromHours(-1));
+        backlog.Finish("b", End.Busy(TimeSpan.FromMinutes(1)));
+        Assert.True(backlog.Eviction.IsEvicted);
+    }
+
+    [Fact]
+    public void A_backlog_that_restarts_without_room_during_a_short_wait_has_no_turn_to_keep()
+    {
+        var backlog = StartDraining(_memory);
+        Fill(percent: 75);
+        backlog.Finish("b", End.Busy(null));
+        backlog.Restart();
+        Assert.True(backlog.Eviction.IsEvicted);
+    }
+
+    [Fact]
+    public void A_small_subscription_can_be_unloaded_during_a_short_wait()
+    {
+        var memory = new MemoryBudget(long.MaxValue, windowBudget: Limit);
+        var small = StartDraining(memory);
+        new MemoryBudget.Share(memory).Hold(EventQueue.None, 0, windowBytes: Limit);
+        small.Finish("b", End.Busy(null));
+        Assert.Equal((true, TimeSpan.FromSeconds(1)), small.Eviction);
+    }
+
+    [Fact]
+    public void Many_throttled_backlogs_keep_their_turns_and_leave_room_for_a_healthy_customer()
+    {
+        var backlogs = Enumerable.Range(0, 20).Select(_ => StartDraining(_memory)).ToList();
+        Fill(percent: 50);
+        backlogs.ForEach(backlog => backlog.Finish("b", End.Busy(null)));
+        var healthy = TestSubscription.Active(memory: _memory);
+        healthy.Endpoint = _ => End.Ok;
+
+        foreach (var eventId in new[] { "b", "c" })
+        {
+            foreach (var backlog in backlogs)
+            {
+                Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(backlog.Accept("new")).Reason);
+                backlog.Seconds(1);
+                backlog.Finish(eventId, End.Ok);
+            }
+
+            Assert.IsType<Accepted>(healthy.Accept(eventId));
+        }
+
+        Assert.Equal(2, healthy.Durable.Delivered);
+        Assert.All(backlogs, backlog => Assert.NotNull(backlog.InFlight.Throttle.CurrentPause));
+        Assert.DoesNotContain(backlogs, backlog => backlog.Eviction.IsEvicted);
+    }
+
     [Fact]
     public void A_backlog_that_is_loaded_only_to_reply_delays_recoveries_but_no_healthy_subscription()
     {
@@ -108,6 +193,19 @@ public sealed class BacklogTurnTests
 
         larger.LeaveLine();
         Assert.False(new MemoryBudget.Share(_memory).MustWaitForRoom(Limit / 20));
+    }
+
+    /// <summary>A backlog that has just delivered <c>a</c>, and has <c>b</c> in flight.</summary>
+    private static TestSubscription StartDraining(MemoryBudget memory)
+    {
+        var backlog = TestSubscription.Active(memory: memory);
+        foreach (var eventId in new[] { "a", "b", "c", "d" })
+        {
+            backlog.Accept(eventId, new byte[4_000]);
+        }
+
+        backlog.Finish("a", End.Ok);
+        return backlog;
     }
 
     private TestSubscription LoadSuspendedBacklog(int othersPercent)

@@ -73,7 +73,7 @@ public static class CustomerNotices
             return (null, null);
         }
 
-        var isDown = StatusRules.FindProblems(facts, policy, now).Any(problem => IsOutage(problem, now, policy));
+        var isDown = StatusRules.IsEndpointDown(facts, policy, now);
         if (known is null or { EndedAt: not null })
         {
             return isDown ? (CustomerNotice.Outage, new CustomerOutage(now, 1) { Recoveries = known?.Recoveries ?? 0 })
@@ -140,14 +140,6 @@ public static class CustomerNotices
         var (client, trusted) = facts.Certificates.Until(now + CertificateNoticePeriod);
         return new[] { client, trusted }.Max();
     }
-
-    /// <summary>
-    /// Suspension alone is not enough: under steady traffic, the next event ends each suspension before a sweep sees it.
-    /// </summary>
-    private static bool IsOutage(SubscriptionProblem problem, DateTimeOffset now, DeliveryPolicy policy) =>
-        problem.Kind == ProblemKind.Suspended
-        || (problem is { Kind: ProblemKind.Failing, Count: > 0, Since: { } since }
-            && StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), now));
 
     private static (CustomerNotice? Notice, CustomerOutage? After) Remind(CustomerOutage known, DateTimeOffset now) =>
         known.Messages <= Reminders.Length && now - known.NotifiedAt >= Reminders[known.Messages - 1]

@@ -73,6 +73,27 @@ public static class StatusRules
         is { Phase: Phase.Waiting or Phase.Suspended }
         or { Phase: Phase.Idle or Phase.Delivering, FailingSince: not null, IsEndpointWorking: false };
 
+    /// <summary>
+    /// Whether delivery is suspended, or the endpoint has been failing for as long as its retries take. Suspension alone is not
+    /// enough: under steady traffic, the next event ends each suspension before a sweep sees it.
+    /// </summary>
+    internal static bool IsEndpointDown(StatusFacts facts, DeliveryPolicy policy, DateTimeOffset now)
+    {
+        if (facts.Phase == Phase.Suspended)
+        {
+            return true;
+        }
+
+        if (!IsInterrupted(facts) || facts is not { Queued: > 0, FailingSince: { } since })
+        {
+            return false;
+        }
+
+        // The time since an attempt became overdue says nothing about the endpoint.
+        var until = facts.DueAt is { } due && since <= due && due < now ? due : now;
+        return StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), until);
+    }
+
     private static string Summarize(StatusFacts facts, IReadOnlyList<SubscriptionProblem> problems) => facts switch
     {
         _ when problems is [var worst, ..] => NameOf(worst.Kind),

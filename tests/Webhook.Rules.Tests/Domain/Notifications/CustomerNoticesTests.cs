@@ -43,6 +43,44 @@ public sealed class CustomerNoticesTests
             Tell(TimeSpan.FromDays(10), at => at < TimeSpan.FromDays(9) ? (phase, Start) : (Phase.Idle, null)));
     }
 
+    [Theory]
+    [InlineData(Phase.Delivering, 1, false)]
+    [InlineData(Phase.Idle, 600, false)]
+    [InlineData(Phase.Waiting, 899, false)]
+    [InlineData(Phase.Waiting, 900, true)]
+    [InlineData(Phase.Delivering, 3_000, true)]
+    [InlineData(Phase.Suspended, 1, true)]
+    public void Failing_time_counts_only_until_the_overdue_attempt_was_due(Phase phase, int dueAfterSeconds, bool isDown)
+    {
+        var waiting = new StatusFacts(phase, Start, 1, 0) { DueAt = Start.AddSeconds(dueAfterSeconds) };
+        var (first, known) = CustomerNotices.Next(null, waiting, Start.AddHours(1), Policy);
+        var (second, _) = CustomerNotices.Next(known, waiting, Start.AddDays(2), Policy);
+        Assert.Equal(isDown ? CustomerNotice.Outage : null, first);
+        Assert.Equal(isDown ? CustomerNotice.OutageReminder : null, second);
+    }
+
+    [Fact]
+    public void A_hanging_endpoint_gets_its_email_and_reminder_even_if_every_sweep_sees_an_attempt_in_flight()
+    {
+        var subscription = TestSubscription.Active();
+        var notices = new List<CustomerNotice?>();
+        CustomerOutage? known = null;
+        subscription.Accept("first");
+        while (subscription.Elapsed < TimeSpan.FromHours(25))
+        {
+            subscription.Seconds(15);
+            if (subscription.Open.FirstOrDefault() is { } post)
+            {
+                (var notice, known) = CustomerNotices.Next(known, StatusFacts.From(subscription.View), subscription.Now, Policy);
+                notices.Add(notice);
+                subscription.Finish(post, End.Timeout);
+                subscription.Accept($"event-{notices.Count}");
+            }
+        }
+
+        Assert.Equal([CustomerNotice.Outage, CustomerNotice.OutageReminder], notices.OfType<CustomerNotice>());
+    }
+
     [Fact]
     public void Failures_that_end_before_the_last_retry_send_no_email() => Assert.Empty(
         Tell(TimeSpan.FromDays(1), at => at.Minutes < 15 ? (Phase.Waiting, Start.AddHours(at.Hours)) : (Phase.Idle, null)));

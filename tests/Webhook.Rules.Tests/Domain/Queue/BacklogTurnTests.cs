@@ -1,5 +1,6 @@
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Notifications;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
@@ -167,6 +168,30 @@ public sealed class BacklogTurnTests
         }
     }
 
+    [Fact]
+    public void Waiting_in_line_after_one_failure_causes_no_outage_email_even_after_a_resume()
+    {
+        var backlog = StartDraining(_memory);
+        backlog.Finish("b", End.Busy(TimeSpan.FromMinutes(1)));
+        Fill(percent: 75);
+        backlog.Restart();
+        backlog.Minutes(60);
+        Assert.Null(NoticeFor(backlog));
+
+        backlog.Resume();
+        backlog.Minutes(60);
+        Assert.Null(NoticeFor(backlog));
+    }
+
+    [Fact]
+    public void A_dead_endpoint_gets_its_outage_email_while_it_waits_in_line()
+    {
+        var backlog = LoadSuspendedBacklog(othersPercent: 75);
+        backlog.Accept("new");
+        backlog.Minutes(60);
+        Assert.Equal((Phase.Delivering, CustomerNotice.Outage), (backlog.Phase, NoticeFor(backlog)));
+    }
+
     [Theory]
     [InlineData(5, 15)]
     [InlineData(24, 3)]
@@ -194,6 +219,9 @@ public sealed class BacklogTurnTests
         larger.LeaveLine();
         Assert.False(new MemoryBudget.Share(_memory).MustWaitForRoom(Limit / 20));
     }
+
+    private static CustomerNotice? NoticeFor(TestSubscription backlog) =>
+        CustomerNotices.Next(null, StatusFacts.From(backlog.View), backlog.Now, backlog.Policy).Notice;
 
     /// <summary>A backlog that has just delivered <c>a</c>, and has <c>b</c> in flight.</summary>
     private static TestSubscription StartDraining(MemoryBudget memory)

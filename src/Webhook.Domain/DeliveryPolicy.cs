@@ -32,6 +32,9 @@ public sealed record DeliveryPolicy(TimeSpan Interval, int Retries, int EventLim
     /// <summary>Whether an endpoint that may only be busy is retried within seconds, before the regular retries.</summary>
     public bool HasQuickRetries { get; init; } = true;
 
+    /// <summary>How long an endpoint may take to respond.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(15);
+
     /// <summary>Applies a filter expression to an event. The node supplies the JMESPath implementation.</summary>
     public Func<string, AcceptEvent, FilterOutcome> EvaluateFilter { get; init; } = static (_, _) => FilterOutcome.Passed;
 

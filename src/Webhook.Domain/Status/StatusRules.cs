@@ -21,6 +21,9 @@ public static class StatusRules
     /// <summary>How many events a filter must leave out, without passing one, before that is a problem.</summary>
     public const int MinLeftOut = 10;
 
+    /// <summary>A failure is recorded only after its probe, and each of the two may need an OAuth token first.</summary>
+    private const int MaxTimeoutsPerFailure = 4;
+
     public static readonly TimeSpan CertificateWarningPeriod = TimeSpan.FromDays(30);
 
     /// <summary>Longer outages are severe, even if a retry is due soon.</summary>
@@ -92,6 +95,14 @@ public static class StatusRules
         // The time since an attempt became overdue says nothing about the endpoint.
         var until = facts.DueAt is { } due && since <= due && due < now ? due : now;
         return StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), until);
+    }
+
+    /// <summary>Whether the next attempt has been due for longer than a slow or hanging endpoint can explain.</summary>
+    internal static bool IsWaitingForPlatform(
+        SubscriptionView view, IEnumerable<AttemptRecord> attempts, DeliveryPolicy policy, DateTimeOffset now)
+    {
+        var cutoff = now - (policy.Timeout * MaxTimeoutsPerFailure);
+        return view.NextDueAt < cutoff && attempts.All(attempt => attempt.EndedAt < cutoff);
     }
 
     private static string Summarize(StatusFacts facts, IReadOnlyList<SubscriptionProblem> problems) => facts switch

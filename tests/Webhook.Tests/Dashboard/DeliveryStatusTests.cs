@@ -223,6 +223,46 @@ public sealed class DeliveryStatusTests
         Assert.Contains("platform is busy", Lead(view, []).Explanation, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(2)]
+    [InlineData(60)]
+    public void One_failure_before_a_wait_for_the_platform_gives_no_advice_about_the_endpoint(int minutes)
+    {
+        var failedAt = Now.AddMinutes(-minutes);
+        var entries = DescribeOverdue(failingSince: failedAt, lastAttempt: failedAt);
+        Assert.Equal(ProblemKind.Failing, entries[0].Kind);
+        Assert.Contains("503", entries[0].Next, StringComparison.Ordinal);
+        Assert.All(entries, entry => Assert.Contains("platform is busy", entry.Explanation, StringComparison.Ordinal));
+        Assert.All(entries, entry => Assert.Equal(Remedy.ViewQueue, entry.Remedy));
+    }
+
+    [Fact]
+    public void A_dead_endpoint_that_waits_for_the_platform_keeps_its_diagnosis_but_is_offered_no_retry()
+    {
+        var entries = DescribeOverdue(failingSince: Now.AddDays(-1), lastAttempt: Now.AddHours(-1));
+        Assert.Matches("503.*overloaded", entries[0].Explanation);
+        Assert.Contains("platform is busy", entries[0].Next, StringComparison.Ordinal);
+        Assert.Contains("platform is busy", entries[1].Explanation, StringComparison.Ordinal);
+        Assert.DoesNotContain(entries, entry => entry.Remedy == Remedy.RetryNow);
+    }
+
+    [Theory]
+    [InlineData(15)]
+    [InlineData(120)]
+    public void The_platform_is_not_blamed_while_an_attempt_and_its_probe_may_be_hanging(int timeoutSeconds)
+    {
+        var policy = Policy with { Timeout = TimeSpan.FromSeconds(timeoutSeconds) };
+        var failedAt = Now - (2 * policy.Timeout);
+        Assert.Matches("503.*overloaded", DescribeOverdue(failedAt, failedAt, policy)[0].Explanation);
+    }
+
+    [Fact]
+    public void The_platform_is_not_blamed_while_a_slow_endpoint_works_through_overdue_events()
+    {
+        var view = View(Phase.Idle) with { Undelivered = 900, OldestQueuedAt = Now.AddHours(-3), NextDueAt = Now.AddHours(-1) };
+        Assert.Contains("caught up", Lead(view, [Attempt(Outcome.Delivered, 200, null)]).Explanation, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void The_waiting_status_explains_what_follows_the_last_retry()
     {
@@ -296,6 +336,23 @@ public sealed class DeliveryStatusTests
 
     private static IReadOnlyList<DeliveryStatus> Describe(SubscriptionView view, AttemptRecord[] attempts, DeliveryPolicy? policy = null) =>
         DeliveryStatus.From(StatusRules.AddTo(view, Policy, Now), attempts, policy ?? Policy, Now);
+
+    /// <summary>Describes a backlog whose retry has been due since two seconds after its last attempt.</summary>
+    private static IReadOnlyList<DeliveryStatus> DescribeOverdue(
+        DateTimeOffset failingSince, DateTimeOffset lastAttempt, DeliveryPolicy? policy = null)
+    {
+        var failure = Attempt(Outcome.Failed, 503, null) with { StartedAt = lastAttempt };
+        var dueAt = lastAttempt.AddSeconds(2);
+        var view = View(Phase.Delivering) with
+        {
+            Undelivered = 900,
+            OldestQueuedAt = failingSince,
+            FailingSince = failingSince,
+            NextDueAt = dueAt,
+            Retry = new RetryView(0, 3, dueAt, failure.Problem),
+        };
+        return Describe(view, [failure], policy);
+    }
 
     private static DeliveryStatus Lead(SubscriptionView view, AttemptRecord[] attempts) => Describe(view, attempts)[0];
 

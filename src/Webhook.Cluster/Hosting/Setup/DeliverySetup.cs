@@ -42,6 +42,7 @@ internal static class DeliverySetup
             Statement = persistence.Statement,
             IsDeliveryEnabled = options.Enabled,
             HasQuickRetries = options.QuickRetries,
+            Timeout = options.Timeout,
             EvaluateFilter = EvaluateFilter,
         };
 

@@ -32,6 +32,8 @@ public enum Remedy
 public sealed record DeliveryStatus(
     string Tone, string Headline, string Explanation, string? Next, Remedy Remedy, ErrorKind ErrorKind = ErrorKind.Other)
 {
+    private const string PlatformIsBusy = "The platform is busy, and will deliver this queue when its turn comes.";
+
     private static readonly DeliveryStatus Unchecked = new(
         "info", "The status is incomplete", "Could not check for rejected events. Retrying …", null, Remedy.None);
 
@@ -63,6 +65,11 @@ public sealed record DeliveryStatus(
                 : new("quiet", "Delivery is off", intake, next, Remedy.None);
             entries = [stopped, .. entries.Select(WithoutDelivery)];
         }
+        else if (StatusRules.IsWaitingForPlatform(view, attempts, policy, now))
+        {
+            var isEndpointDown = StatusRules.IsEndpointDown(StatusFacts.From(view), policy, now);
+            entries = entries.ConvertAll(entry => WhilePlatformIsBusy(entry, failure, isEndpointDown));
+        }
         else if (entries is [{ Kind: ProblemKind.Suspended or ProblemKind.Failing } outage, ..])
         {
             entries = [outage, .. entries.Skip(1).Select(WithoutDelivery)];
@@ -85,6 +92,22 @@ public sealed record DeliveryStatus(
         ProblemKind.Behind => entry with { Explanation = "The queue cannot drain until deliveries continue.", Next = null },
         _ => entry,
     };
+
+    /// <summary>Keeps advice about an outage only if the endpoint was down before the platform made it wait.</summary>
+    private static DeliveryStatus WhilePlatformIsBusy(DeliveryStatus entry, AttemptRecord? failure, bool isEndpointDown) =>
+        entry.Kind switch
+        {
+            ProblemKind.Failing when isEndpointDown => WithoutDelivery(entry) with { Next = PlatformIsBusy },
+            ProblemKind.Failing => entry with
+            {
+                Explanation = PlatformIsBusy,
+                Next = failure is null ? null : $"Last attempt: {failure.Summary}",
+                Remedy = Remedy.ViewQueue,
+                ErrorKind = ErrorKind.Other,
+            },
+            ProblemKind.Behind => entry with { Explanation = PlatformIsBusy, Next = null },
+            _ => WithoutDelivery(entry),
+        };
 
     private static DeliveryStatus Healthy(SubscriptionView view)
     {
@@ -140,11 +163,6 @@ public sealed record DeliveryStatus(
             ProblemKind.Deferred => Diagnose(entry, view, view.DeferredReason) with
             {
                 Next = EventReasons.Next(EventFilter.Deferred, view, policy),
-            },
-            ProblemKind.Behind when view.NextDueAt < now - policy.Interval => entry with
-            {
-                Explanation = "The platform is busy, and will deliver this queue when its turn comes.",
-                Remedy = Remedy.ViewQueue,
             },
             ProblemKind.Behind => entry with
             {

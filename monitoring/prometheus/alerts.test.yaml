@@ -26,7 +26,7 @@ tests:
         alertname: WebhookSubscriptionsBehind
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: 'Subscriptions behind: 2. Their endpoints are working, but are not keeping up with their queues.', runbook: docs/monitoring.md#webhooksubscriptionsbehind }
+            exp_annotations: { summary: 'Subscriptions behind: 2. Either their queues are waiting for memory, or their endpoints are slow.', runbook: docs/monitoring.md#webhooksubscriptionsbehind }
       - { eval_time: 22m, alertname: WebhookSubscriptionsBehind, exp_alerts: [] }
 
   - interval: 1m
@@ -91,7 +91,7 @@ tests:
         alertname: WebhookSubscriptionsSuspended
         exp_alerts:
           - exp_labels: { severity: info }
-            exp_annotations: { summary: 'Failing subscriptions: 2. Their endpoints failed the first attempt and every retry.', runbook: docs/monitoring.md#webhooksubscriptionssuspended }
+            exp_annotations: { summary: 'Failing subscriptions: 2. Either every retry has failed, or their retries are waiting for memory.', runbook: docs/monitoring.md#webhooksubscriptionssuspended }
 
   - interval: 1m
     input_series:

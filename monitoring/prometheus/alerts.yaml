@@ -16,7 +16,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "Subscriptions behind: {{ $value }}. Their endpoints are working, but are not keeping up with their queues."
+          summary: "Subscriptions behind: {{ $value }}. Either their queues are waiting for memory, or their endpoints are slow."
           runbook: docs/monitoring.md#webhooksubscriptionsbehind
 
       - alert: WebhookSubscriptionsMisconfigured
@@ -57,7 +57,7 @@ groups:
         for: 5m
         labels: { severity: info }
         annotations:
-          summary: "Failing subscriptions: {{ $value }}. Their endpoints failed the first attempt and every retry."
+          summary: "Failing subscriptions: {{ $value }}. Either every retry has failed, or their retries are waiting for memory."
           runbook: docs/monitoring.md#webhooksubscriptionssuspended
 
       - alert: WebhookManySuspensions

@@ -108,11 +108,11 @@ public sealed class AlertsTests
         Assert.Equal(
             [
                 "subscriptions?problem=suspended", "subscriptions?nearly_full=true", "subscriptions?problem=parked",
-                "subscriptions?phase=Waiting",
+                "subscriptions?sort=due",
             ],
             alerts.Select(t => t.Href));
         Assert.Contains("4 parked events", alerts[2].Text, StringComparison.Ordinal);
-        Assert.Contains("3 retries overdue", alerts[3].Text, StringComparison.Ordinal);
+        Assert.Contains("3 attempts overdue", alerts[3].Text, StringComparison.Ordinal);
         var blind = Assert.Single(In(Overview() with { Table = null }));
         Assert.Equal(Severity.Error, blind.Severity);
     }

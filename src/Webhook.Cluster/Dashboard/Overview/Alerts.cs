@@ -189,8 +189,8 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"{DisplayText.Format(table.Overdue, "retry", "retries")} overdue by more than a minute.",
-                "subscriptions?phase=Waiting");
+                $"{DisplayText.Format(table.Overdue, "attempt")} overdue by more than a minute.",
+                "subscriptions?sort=due");
         }
 
         if (table.Problems.GetValueOrDefault(StatusRules.Unknown) is > 0 and var unknown)

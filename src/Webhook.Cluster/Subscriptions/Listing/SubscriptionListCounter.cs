@@ -107,8 +107,8 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
 
     public long Full => SumExcluding(p => p.Full, Phase.Cancelled);
 
-    /// <summary>Subscriptions whose retry is overdue.</summary>
-    public int Overdue => For(Phase.Waiting).Overdue;
+    /// <summary>Subscriptions whose next attempt is overdue. A row that is written after the due time is <c>Idle</c>.</summary>
+    public int Overdue => For(Phase.Waiting).Overdue + For(Phase.Idle).Overdue;
 
     /// <summary>Subscriptions that are failing or suspended. 0 unless the caller fills in <see cref="Problems"/>.</summary>
     public int Outages => CountWith(ProblemKind.Suspended) + CountWith(ProblemKind.Failing);

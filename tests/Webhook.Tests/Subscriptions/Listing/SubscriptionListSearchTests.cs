@@ -127,7 +127,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
             Row("idle", "Idle") with { DueAt = Now.AddMinutes(-2) },
         ]);
         var totals = await CountAsync(new DeliveryOptions { OutboxLimit = 10 });
-        Assert.Equal((1, 1), (totals.NearlyFull, totals.Overdue));
+        Assert.Equal((1, 2), (totals.NearlyFull, totals.Overdue));
     }
 
     [Fact]

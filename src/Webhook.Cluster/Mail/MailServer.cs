@@ -159,7 +159,7 @@ internal enum MailRefusal
     /// <summary>The recipient was rejected permanently.</summary>
     Recipient,
 
-    /// <summary>The sender or this node was rejected. The email can be retried once the settings are fixed.</summary>
+    /// <summary>The sender or this node may be at fault, so the email is retried.</summary>
     Sender,
 
     /// <summary>The email was rejected temporarily.</summary>

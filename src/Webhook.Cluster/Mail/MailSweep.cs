@@ -276,8 +276,8 @@ internal sealed partial class MailSweep(
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Mail server rejected this node or the sender; check Webhook:Mail:From and User. Retrying the email for subscription "
-            + "{Id} in 15 minutes. Response: {Answer}"
+        "Mail server rejected the email for subscription {Id}; retrying in 15 minutes. Either the sender's or the recipient's "
+            + "mailbox may be at fault; check Webhook:Mail:From, User and the sender's quota first. Response: {Answer}"
     )]
     private partial void LogSenderRefused(string id, string answer);
 

@@ -20,8 +20,10 @@ internal static partial class SmtpResponse
             (1, 7 or 8) => false,
             // The enhanced status code is missing or generic, so fall back to keywords.
             (0, _) or (1, 0) => isRcptResponse && !SenderWords().IsMatch(response),
-            // Bad address, mailbox problem, routing failure, or non-ASCII address not permitted.
-            (1 or 2 or 4, _) or (6, 7) => true,
+            // Bad destination address, or non-ASCII address not permitted.
+            (1, 1 or 2 or 3 or 4 or 6 or 10) or (6, 7) => true,
+            // Another address, mailbox or routing problem. After the message data, Microsoft 365 uses such codes for the sender.
+            (1 or 2 or 4, _) => isRcptResponse,
             _ => false,
         };
     }

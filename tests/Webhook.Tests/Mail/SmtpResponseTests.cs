@@ -27,6 +27,12 @@ public sealed class SmtpResponseTests
     [Theory]
     [InlineData("554 Message rejected: Email address is not verified.", false)]
     [InlineData("550 5.7.60 SMTP; Client does not have permissions to send as this sender", false)]
+    [InlineData("554 5.2.252 SendAsDenied", false)]
+    [InlineData("554 5.2.2 Mailbox full", false)]
+    [InlineData("554 5.2.0 Submission quota exceeded", false)]
+    [InlineData("550 5.4.5 Daily sending limit exceeded", false)]
+    [InlineData("550 5.1.90 Daily recipient limit reached", false)]
+    [InlineData("550 5.1.10 Recipient not found", true)]
     [InlineData("550 5.1.1 User unknown", true)]
     public void A_response_to_the_message_data_is_about_the_recipient_only_if_its_code_says_so(string response, bool isAboutRecipient) =>
         Assert.Equal(isAboutRecipient, SmtpResponse.IsAboutRecipient(response, isRcptResponse: false));

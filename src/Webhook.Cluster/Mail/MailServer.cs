@@ -17,13 +17,17 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
 {
     private const int TimeoutSeconds = 30;
 
+    private const string LoginAdvice = "Check that the account allows SMTP passwords, and check Webhook:Mail:User and Password.";
+
     /// <summary>Revocation checks are off, because they would download CRLs from URLs that the certificate chooses.</summary>
-    private readonly SmtpClient _client = new()
+    private readonly SmtpClient _client = new(new LoginRecorder())
     {
         CheckCertificateRevocation = false,
         LocalDomain = HostName.ToAscii(new Uri(publicUrl)),
         Timeout = TimeoutSeconds * 1000,
     };
+
+    private LoginRecorder Login => (LoginRecorder)_client.ProtocolLogger;
 
     /// <summary>Sends <paramref name="mail"/> and returns the server's response.</summary>
     /// <exception cref="MailRefusedException">The server is working, but rejected this email.</exception>
@@ -73,7 +77,9 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
 
         if (options.User is { Length: > 0 } user && !_client.IsAuthenticated)
         {
+            Login.Start();
             await _client.AuthenticateAsync(user, options.Password!, cancellationToken);
+            Login.Stop();
         }
     }
 
@@ -115,8 +121,9 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
     private string? Describe(Exception failure) =>
         failure switch
         {
-            MailKit.Security.AuthenticationException =>
-                "rejected the credentials. Check Webhook:Mail:User and Password.",
+            MailKit.Security.AuthenticationException or ProtocolException or IOException
+                when Login.QuoteRefusal(options) is { } refusal => $"refused the login ({refusal}). {LoginAdvice}",
+            MailKit.Security.AuthenticationException => $"refused the login. {LoginAdvice}",
             ServiceNotAuthenticatedException => "requires authentication. Set Webhook:Mail:User and Password.",
             SslHandshakeException => options.Tls == MailTls.Always
                 ? "failed the TLS handshake. Its certificate must be trusted and match the host name. If the port uses "

@@ -46,7 +46,7 @@ public sealed class MailServerTests : IDisposable
         }
 
         await server.SetPasswordAsync("another-password");
-        await FailsAsync("rejected the credentials", "STARTTLS", "PLAIN");
+        await FailsAsync("refused the login (535 ", "STARTTLS", "PLAIN");
         await FailsAsync("does not offer authentication", "STARTTLS");
         await FailsAsync("supports only XOAUTH2", "STARTTLS", "XOAUTH2");
         await FailsAsync("does not offer STARTTLS");

@@ -369,3 +369,30 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: emptied }
             exp_annotations: { summary: 'The share of events from emptied that are rejected as NoSubscription has risen sharply.', runbook: docs/monitoring.md#webhooknosubscriptionsurge }
+
+  # Emails fail every 16 minutes, on alternating nodes, until one node sends them.
+  - interval: 1m
+    input_series:
+      - { series: 'webhook_emails_total{outcome="failed",instance="a"}', values: '0x4 1x31 2x40' }
+      - { series: 'webhook_emails_total{outcome="failed",instance="b"}', values: '0x20 1x56' }
+      - { series: 'webhook_emails_total{outcome="sent",instance="b"}', values: '0x44 2x32' }
+    alert_rule_test:
+      - { eval_time: 29m, alertname: WebhookEmailsFailing, exp_alerts: [] }
+      - eval_time: 44m
+        alertname: WebhookEmailsFailing
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: 'Emails to customers cannot be sent, so customers are not being told about failing deliveries.', runbook: docs/monitoring.md#webhookemailsfailing }
+      - { eval_time: 46m, alertname: WebhookEmailsFailing, exp_alerts: [] }
+      - { eval_time: 75m, alertname: WebhookEmailsFailing, exp_alerts: [] }
+
+  # One mailbox keeps refusing, and the server is unreachable once.
+  - interval: 1m
+    input_series:
+      - { series: 'webhook_emails_total{outcome="refused",instance="a"}', values: '0+1x60' }
+      - { series: 'webhook_emails_total{outcome="failed",instance="a"}', values: '0x4 1x55' }
+      - { series: 'webhook_emails_total{outcome="sent",instance="a"}', values: '0x60' }
+    alert_rule_test:
+      - { eval_time: 23m, alertname: WebhookEmailsFailing, exp_alerts: [] }
+      - { eval_time: 31m, alertname: WebhookEmailsFailing, exp_alerts: [] }
+      - { eval_time: 60m, alertname: WebhookEmailsFailing, exp_alerts: [] }

@@ -192,6 +192,16 @@ groups:
           summary: "No retention sweep has completed in the last 14 hours, so expired payloads may not be deleted in time."
           runbook: docs/monitoring.md#webhookretentionoverdue
 
+      - alert: WebhookEmailsFailing
+        # Sweeps move between nodes, so sum over all nodes. The range spans the 15 minutes between an email's retries.
+        # The delay is longer than the range, so that a single failure does not alert.
+        expr: sum(increase(webhook_emails_total{outcome="failed"}[20m])) > 0 unless sum(increase(webhook_emails_total{outcome="sent"}[20m])) > 0
+        for: 25m
+        labels: { severity: warning }
+        annotations:
+          summary: "Emails to customers cannot be sent, so customers are not being told about failing deliveries."
+          runbook: docs/monitoring.md#webhookemailsfailing
+
       - alert: WebhookOutboxSilent
         # A restore or an outage of the cluster ages every checkpoint, so give the outboxes time to write again.
         expr: max(webhook_outboxes_silent) > 0

@@ -178,4 +178,10 @@ internal sealed class MailServerException(string message, Exception? inner) : Ex
 {
     /// <summary>Whether the failure occurred after connecting, in which case other emails may still succeed.</summary>
     public bool WasConnected { get; init; }
+
+    /// <summary>Whether the failure cannot depend on the recipient.</summary>
+    public bool AffectsAllEmails =>
+        !WasConnected
+        || InnerException
+            is ServiceNotAuthenticatedException or SmtpCommandException { ErrorCode: SmtpErrorCode.SenderNotAccepted };
 }

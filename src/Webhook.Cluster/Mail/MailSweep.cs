@@ -21,6 +21,7 @@ internal sealed partial class MailSweep(
     MailWriter writer,
     MailOptions options,
     Func<MailServer> connect,
+    EmailCounter counter,
     DeliveryPolicy policy,
     TimeProvider clock,
     ILogger<MailSweep> log
@@ -217,12 +218,13 @@ internal sealed partial class MailSweep(
         using var limit = new CancellationTokenSource(SendTimeout);
         try
         {
-            await server.SendAsync(mail, limit.Token);
+            await SendAndCountAsync(server, mail, limit.Token);
             MarkServerUp();
             return true;
         }
         catch (OperationCanceledException)
         {
+            LogTimedOut(id);
             _postponed[id] = Clock.GetUtcNow() + RetryDelay;
             return false;
         }
@@ -249,6 +251,20 @@ internal sealed partial class MailSweep(
 
             LogPostponed(id, e.Response);
             return false;
+        }
+    }
+
+    private async Task SendAndCountAsync(MailServer server, MimeMessage mail, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await server.SendAsync(mail, cancellationToken);
+            counter.CountSent();
+        }
+        catch (Exception e)
+        {
+            counter.CountError(mail.To.Mailboxes.Single().Address, e);
+            throw;
         }
     }
 
@@ -286,6 +302,9 @@ internal sealed partial class MailSweep(
         "Mail server deferred the email for subscription {Id}; retrying in 15 minutes. Response: {Answer}"
     )]
     private partial void LogPostponed(string id, string answer);
+
+    [LoggerMessage(LogLevel.Warning, "Mail server timed out on the email for subscription {Id}; retrying in 15 minutes")]
+    private partial void LogTimedOut(string id);
 
     [LoggerMessage(LogLevel.Warning, "Email sweep failed; retrying in 1 minute: {Fault}")]
     protected override partial void LogFailure(string fault);

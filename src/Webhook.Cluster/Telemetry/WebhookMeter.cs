@@ -20,6 +20,9 @@ public sealed class WebhookMeter
     private static readonly KeyValuePair<string, object?>[] Outcomes =
         [.. Enum.GetValues<Outcome>().Select(o => new KeyValuePair<string, object?>("outcome", SnakeCase(o.ToString())))];
 
+    private static readonly KeyValuePair<string, object?>[] EmailOutcomes =
+        [.. Enum.GetNames<EmailOutcome>().Select(name => new KeyValuePair<string, object?>("outcome", SnakeCase(name)))];
+
     private static readonly KeyValuePair<string, object?> First = new("first", "true");
 
     private static readonly KeyValuePair<string, object?> Repeated = new("first", "false");
@@ -38,6 +41,7 @@ public sealed class WebhookMeter
     private readonly Counter<long> _suspended;
     private readonly Counter<long> _woken;
     private readonly Counter<long> _journalFailures;
+    private readonly Counter<long> _emails;
 
     public WebhookMeter(IMeterFactory meters)
     {
@@ -70,6 +74,8 @@ public sealed class WebhookMeter
         _journalFailures = meter.CreateCounter<long>(
             "webhook.journal.failures", "{failure}",
             "Failed journal writes and failed subscription recoveries");
+        _emails = meter.CreateCounter<long>(
+            "webhook.emails", "{email}", "Attempts to send a notification email to a customer, by outcome");
     }
 
     /// <summary>
@@ -82,6 +88,7 @@ public sealed class WebhookMeter
         Array.ForEach(Reasons, reason => _rejected.Add(0, reason));
         Array.ForEach(Reasons, reason => _final.Add(0, reason));
         Array.ForEach(Outcomes, outcome => _attempts.Add(0, outcome));
+        Array.ForEach(EmailOutcomes, outcome => _emails.Add(0, outcome));
     }
 
     /// <summary>Called by <see cref="ReceiptRecorder"/>.</summary>
@@ -173,6 +180,8 @@ public sealed class WebhookMeter
     /// <summary>Counts a failed journal write or recovery.</summary>
     public void JournalFailed() => _journalFailures.Add(1);
 
+    public void CountEmail(EmailOutcome outcome) => _emails.Add(1, EmailOutcomes[(int)outcome]);
+
     private static Histogram<double> Seconds(Meter meter, string name, string description, double[] buckets) =>
         meter.CreateHistogram(
             name, "s", description, advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = buckets });
@@ -199,4 +208,15 @@ public sealed class WebhookMeter
             300, 330, 600, 660, 900, 960, 3600, 21600, 86400,
         ];
     }
+}
+
+public enum EmailOutcome
+{
+    Sent,
+
+    /// <summary>Not sent, for a reason that may concern only this recipient.</summary>
+    Refused,
+
+    /// <summary>Not sent, for a reason that affects other recipients too.</summary>
+    Failed,
 }

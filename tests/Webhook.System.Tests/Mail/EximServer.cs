@@ -164,6 +164,8 @@ internal sealed class EximServer : IAsyncDisposable
         message:
           deny message = 554 Message rejected: Email address is not verified.
                condition = ${if match {$recipients} {^unverified} }
+          deny message = 554 5.2.2 Mailbox full
+               condition = ${if match {$recipients} {^quota} }
           accept
 
         begin routers

@@ -1,12 +1,15 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using MimeKit;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Persistence;
 
@@ -200,6 +203,30 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         Assert.Equal([Relay, Unverified, "", Relay, Unverified], answers);
         Assert.Equal("well@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
         Assert.Equal("webhooks.example.com", await server.GreetingAsync());
+    }
+
+    [Fact]
+    public async Task A_quota_error_is_retried_and_counts_as_a_failure_only_once_a_second_mailbox_has_it()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server);
+        using var emails = new MetricCollector<long>(
+            node.Services.GetRequiredService<IMeterFactory>(), WebhookMeter.Name, "webhook.emails");
+        await SuspendAsync(node, "a", endpoint, "quota-1@example.com");
+        await SuspendAsync(node, "b", endpoint, "quota-1@example.com");
+        await SuspendAsync(node, "c", endpoint, "quota-2@example.com");
+        await SuspendAsync(node, "d", endpoint, "well@example.com");
+
+        foreach (var minute in new[] { 2, 4, 6, 8, 30 })
+        {
+            await SweepAsync(node, minute * Minute);
+        }
+
+        Assert.Equal(
+            ["refused", "refused", "failed", "sent", "refused"],
+            emails.GetMeasurementSnapshot().Where(email => email.Value > 0).Select(email => $"{email.Tags["outcome"]}"));
+        Assert.Matches("subscription a.*sender.*recipient.*554 5.2.2", _log.LatestRecord.Message);
     }
 
     [Fact]

@@ -12,7 +12,7 @@ internal sealed class Measured
     private static readonly string[] Counters =
     [
         "webhook.events.accepted", "webhook.events.duplicate", "webhook.events.rejected", "webhook.events.relayed", "webhook.attempts", "webhook.events.parked",
-        "webhook.subscriptions.suspended", "webhook.journal.failures", "webhook.events.rejected.final",
+        "webhook.subscriptions.suspended", "webhook.journal.failures", "webhook.events.rejected.final", "webhook.emails",
     ];
 
     private static readonly string[] Histograms = ["webhook.attempt.duration", "webhook.attempt.lateness", "webhook.delivery.latency"];

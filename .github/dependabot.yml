@@ -46,7 +46,7 @@ updates:
       - dependency-name: webhook-actors
 
   - package-ecosystem: npm
-    directories: [/tests/openid, /tests/standardwebhooks, /tests/xapi]
+    directories: [/tests/openid, /tests/standardwebhooks, /tests/typescript, /tests/xapi]
     schedule:
       interval: monthly
     groups:

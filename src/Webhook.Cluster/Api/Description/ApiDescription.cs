@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.OpenApi;
@@ -101,6 +102,12 @@ internal static class ApiDescription
             if (context.JsonTypeInfo.Type == typeof(JsonElement))
             {
                 schema.Type = JsonSchemaType.Object;
+                // Some generators allow no fields otherwise. The library writes {}, but omits the equivalent "true".
+                schema.AdditionalProperties = new OpenApiSchema();
+            }
+            else if (schema.AdditionalProperties is OpenApiSchema values && HasNullableValues(context))
+            {
+                values.Type |= JsonSchemaType.Null;
             }
             else if (schema.Enum is { Count: > 0 })
             {
@@ -115,6 +122,11 @@ internal static class ApiDescription
             return Task.CompletedTask;
         });
     }
+
+    /// <summary>ASP.NET Core ignores the nullable annotation of a dictionary's values.</summary>
+    private static bool HasNullableValues(OpenApiSchemaTransformerContext context) =>
+        context.JsonPropertyInfo?.AttributeProvider is PropertyInfo property
+        && new NullabilityInfoContext().Create(property).GenericTypeArguments is [_, { ReadState: NullabilityState.Nullable }];
 
     private static void Complete(OpenApiDocument document)
     {

@@ -1,5 +1,5 @@
 <?php
-// Call this after you save the attempt, between $db->beginTransaction() and $db->commit().
+// Call this after you save the completed attempt, between $db->beginTransaction() and $db->commit().
 function addLessonEvent(PDO $db, array $attempt): void
 {
     $payload = [

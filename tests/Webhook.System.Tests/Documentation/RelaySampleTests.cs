@@ -19,8 +19,15 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         attempt = { customer: ENV["CUSTOMER"], learner_id: 7, learner_name: ENV["NAME"], lesson_id: 1, lesson_title: "T" }
         # Reads the schema first: before Rails 8, a SQLite transaction that starts by reading does not wait for locks.
         [Attempt, OutboxEvent].each(&:new)
-        Attempt.transaction { Attempt.create!(id: 11, completed_at: Time.now, **attempt); raise ActiveRecord::Rollback }
-        Attempt.create!(id: 1, completed_at: Time.now, **attempt)
+        Attempt.transaction do
+          Attempt.create!(id: 11, completed_at: Time.now, **attempt)
+          abort "An attempt that was created as complete has no event" unless OutboxEvent.exists?(event_id: "attempt-11")
+          raise ActiveRecord::Rollback
+        end
+        # Only the completion adds an event.
+        started = Attempt.create!(id: 1, **attempt)
+        started.update!(completed_at: Time.now)
+        started.update!(lesson_title: "Edited", completed_at: Time.now + 60)
         """;
 
     private const string Python = """

@@ -8,7 +8,8 @@ internal static class ConfirmedDrop
 {
     private const int PageSize = 1_000;
 
-    /// <summary>Keeps a request with the longest ids within the API's body limit.</summary>
+    // compat: 0.14
+    /// <summary>Keeps a request with the longest ids within older nodes' body limit of 64 KiB.</summary>
     private const int MaxEventsPerRequest = 400;
 
     /// <summary>Returns the totals in the form of the API's response. <paramref name="confirm"/> throws to decline.</summary>

@@ -159,7 +159,7 @@ internal static class EventEndpoints
 
     private static async Task<IResult> DropManyAsync(string id, HttpContext context, Caller caller, EventOperations operations)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, "events", "all");
+        var (body, problem) = await EventSelection.ReadBodyAsync(context, "events", "all");
         if (problem is not null)
         {
             return problem;

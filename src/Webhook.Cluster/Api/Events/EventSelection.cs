@@ -1,12 +1,21 @@
 using System.Text.Json;
+using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Problems;
+using Webhook.Cluster.Security;
 
 namespace Webhook.Cluster.Api.Events;
 
-/// <summary>Reads the fields that select events for a replay or a drop.</summary>
+/// <summary>Reads the fields that select events to replay, drop or resolve.</summary>
 internal static class EventSelection
 {
     private const int MaxEvents = 1_000;
+
+    /// <summary>An id that is merely too long is reported as not found, but each id must fit into a remoting frame.</summary>
+    private const int MaxReferenceLength = 8_192;
+
+    /// <summary>Reads a body that may list events. The longest ids exceed the default limit.</summary>
+    public static Task<(JsonElement Object, IResult? Problem)> ReadBodyAsync(HttpContext context, params string[] known) =>
+        JsonBody.ReadObjectAsync(context, ApiLimits.MaxBodyBytes, known);
 
     /// <summary>
     /// Returns a field's value. JSON null counts as missing, because generated clients send it for unset fields.
@@ -19,8 +28,7 @@ internal static class EventSelection
     {
         var isValid = events.ValueKind == JsonValueKind.Array
             && events.GetArrayLength() is > 0 and <= MaxEvents
-            && events.EnumerateArray()
-                .All(e => e.ValueKind == JsonValueKind.String && !e.GetRawText().Contains('\\', StringComparison.Ordinal));
+            && events.EnumerateArray().All(IsReference);
         references = isValid ? [.. events.EnumerateArray().Select(e => e.GetString()!)] : [];
         return isValid
             ? null
@@ -28,4 +36,9 @@ internal static class EventSelection
                 "events",
                 $"Expected an array of 1 to {MaxEvents} event ids or sequence numbers (\"#17\"), without escape sequences.");
     }
+
+    private static bool IsReference(JsonElement value) =>
+        value.ValueKind == JsonValueKind.String
+        && value.GetRawText() is { Length: <= MaxReferenceLength } text
+        && !text.Contains('\\', StringComparison.Ordinal);
 }

@@ -63,7 +63,7 @@ internal static class RejectionEndpoints
 
     private static async Task<IResult> ResolveAsync(string id, HttpContext context, Caller caller, RejectionOperations operations)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, "events", "all", "until");
+        var (body, problem) = await EventSelection.ReadBodyAsync(context, "events", "all", "until");
         if (problem is not null)
         {
             return problem;

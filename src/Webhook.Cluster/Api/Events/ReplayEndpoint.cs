@@ -25,8 +25,7 @@ internal static class ReplayEndpoint
 
     private static async Task<IResult> ReplayAsync(string id, HttpContext context, Caller caller, EventOperations operations)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(
-            context, "events", "all", "since", "until", "only_filtered", "dry_run");
+        var (body, problem) = await ReadBodyAsync(context, "events", "all", "since", "until", "only_filtered", "dry_run");
         if (problem is not null)
         {
             return problem;

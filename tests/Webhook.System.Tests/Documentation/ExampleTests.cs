@@ -27,8 +27,11 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
 
     private static readonly Page Readme = Manual.Pages.Single(page => page.Name == "README.md");
 
-    private static readonly string InjectedConnection =
-        GetPage("sender.md").CodeIn("csharp").Single(snippet => snippet.Contains("GetDbConnection", StringComparison.Ordinal));
+    private static readonly string[] InjectedConnection =
+    [
+        .. GetPage("sender.md").CodeIn("csharp")
+            .Where(snippet => snippet.Contains("(services => services.", StringComparison.Ordinal)),
+    ];
 
     [Fact]
     public async Task The_commands_of_the_README_deliver_an_event()
@@ -170,7 +173,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         var samples = Unindent(Sample("outbox/Program.cs") + Sample("SendEvent.cs") + Sample("akka/PipeTo.cs") + Sample("akka/ActorSelection.cs"));
         var snippets = GetPage("sender.md").CodeIn("csharp").Concat(GetPage("personal-data.md").CodeIn("csharp")).Concat(GetPage("recovery.md").CodeIn("csharp"));
         var standalone = Assert.Single(
-            snippets.Except([InjectedConnection]), snippet => !samples.Contains(Unindent(snippet), StringComparison.Ordinal));
+            snippets.Except(InjectedConnection), snippet => !samples.Contains(Unindent(snippet), StringComparison.Ordinal));
         var program = Compiler.Compile(Usings, setup + standalone).EntryPoint!;
         await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
     }
@@ -194,7 +197,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             {
                 async Task Send(LessonCompleted lesson, CancellationTokenSource timeout) { {{Snippet("switch")}} }
                 async Task<IResult> Complete(int id, Grade grade) { {{Snippet("CreateExecutionStrategy")}} }
-                void Register(WebApplicationBuilder builder) { {{InjectedConnection}} }
+                void Register(WebApplicationBuilder builder) { {{string.Concat(InjectedConnection)}} }
                 object[] Names() => [new Webhook(), new Lesson(), new WebhookMessages.Lesson("1", "T")];
             }
             """;

@@ -10,8 +10,10 @@ namespace Webhook.Tests.Outbox;
 
 public sealed class InjectedConnectionTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
-    [Fact]
-    public async Task The_outbox_and_the_service_share_a_pool_of_contexts()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_outbox_and_the_service_share_a_pool_of_contexts(bool usesFactory)
     {
         var database = await databases.NewAsync(ServiceDatabases.PostgreSql, TimeSpan.FromDays(2));
         await database.ExecuteAsync("CREATE TABLE attempts (id int)");
@@ -20,7 +22,17 @@ public sealed class InjectedConnectionTests(ServiceDatabases databases) : IClass
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.ConfigureContainer(new DefaultServiceProviderFactory(new ServiceProviderOptions { ValidateScopes = true }));
         builder.Services.AddSingleton<ILessonEventSender>(cluster);
-        builder.Services.AddDbContextPool<DbContext>(options => options.UseNpgsql(unopened.ConnectionString));
+        if (usesFactory)
+        {
+            builder.Services.AddPooledDbContextFactory<DbContext>(options => options.UseNpgsql(unopened.ConnectionString));
+            // The manual's registration for EF Core 9. It replaces the registration that later versions add.
+            builder.Services.AddScoped(services => services.GetRequiredService<IDbContextFactory<DbContext>>().CreateDbContext());
+        }
+        else
+        {
+            builder.Services.AddDbContextPool<DbContext>(options => options.UseNpgsql(unopened.ConnectionString));
+        }
+
         builder.Services.AddLessonOutbox(
             services => services.GetRequiredService<DbContext>().Database.GetDbConnection(),
             options => options.KeepAccepted = TimeSpan.FromDays(2));

@@ -215,6 +215,22 @@ public sealed class OptionsTests
         Assert.Contains("300 days", Assert.Single(Faults(("Delivery:Interval", "300"))), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("0.0.0.0", true)]
+    [InlineData("::", true)]
+    [InlineData("10.1.0.11", true)]
+    [InlineData("node-1", true)]
+    [InlineData("127.0.0.2", false)]
+    [InlineData("::1", false)]
+    [InlineData("localhost", false)]
+    public void Remoting_beyond_loopback_without_TLS_causes_a_warning(string host, bool warns)
+    {
+        var (_, errors, warnings) = Read([("Remoting:HostName", host), ("Remoting:PublicHostName", "node-1")]);
+
+        Assert.Empty(errors);
+        Assert.Equal(warns, warnings.Any(warning => warning.StartsWith("Webhook:Remoting:Tls ", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public void All_errors_are_reported_together()
     {

@@ -1,6 +1,7 @@
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Security;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Hosting.Options;
 
@@ -72,6 +73,14 @@ public static class OptionsReader
             warnings.Add(
                 "Webhook:Delivery:ProxyLooksUpNames is enabled, so SSRF protection depends on the proxy. Make sure that the "
                     + "proxy blocks requests to your internal network.");
+        }
+
+        if (errors.Count == 0 && !options.Remoting.Tls.IsOn && !LoopbackHost.Is(options.Remoting.HostName))
+        {
+            warnings.Add(
+                $"Webhook:Remoting:Tls is not configured, but remoting listens on {options.Remoting.HostName}. API keys don't "
+                    + "protect the remoting port, so anyone who can reach it can read and send events. Enable TLS; see "
+                    + "\"Remoting\" in docs/security.md.");
         }
 
         if (errors.Count == 0 && ConnectionStrings.MissingTlsOptions(options.Persistence) is { } tlsOptions)

@@ -86,6 +86,7 @@ internal sealed class OperatorShell : IDisposable
             .Replace(".tmp\" webhook", ".tmp\" guide", StringComparison.Ordinal)
             .Replace("--recursive webhook:", "--recursive \"$(id --user)\"", StringComparison.Ordinal)
             .Replace("env -C /etc/webhook ", "", StringComparison.Ordinal)
+            .Replace("/opt/webhook/webhook ", "webhook ", StringComparison.Ordinal)
             .Replace("/var/lib/webhook", DataFolder, StringComparison.Ordinal);
         return CommandRunner.RunProgramAsync("bash", Folder, input: "", ["-c", prelude + local], [.. Variables.Select(v => (v.Key, v.Value))]);
     }

@@ -8,6 +8,8 @@ namespace Webhook.Tests.Documentation;
 /// <summary>Runs the manual's backup and restore commands, also with damaged input.</summary>
 public sealed class BackupCommandTests : IDisposable
 {
+    private const string ContainerPage = "container-restore.md";
+
     private readonly OperatorShell _shell = new();
 
     public void Dispose() => _shell.Dispose();
@@ -58,10 +60,12 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("mkdir \"$BACKUP", "test -s", "rm \"$BACKUP/webhook.db\"")]
-    [InlineData("docker stop", "docker run --rm --interactive", "truncate --size=20000 \"$BACKUP\"")]
-    [InlineData("docker stop", "docker run --rm --interactive", "tar --create --file \"$BACKUP\" --files-from /dev/null")]
-    public async Task Single_node_commands_destroy_neither_the_backup_nor_the_database_when_they_fail(string backUp, string restore, string damage)
+    [InlineData("mkdir \"$BACKUP", "recovery.md", "test -s", "rm \"$BACKUP/webhook.db\"")]
+    [InlineData("docker stop", ContainerPage, "docker run --rm --interactive", "truncate --size=20000 \"$BACKUP\"")]
+    [InlineData(
+        "docker stop", ContainerPage, "docker run --rm --interactive", "tar --create --file \"$BACKUP\" --files-from /dev/null")]
+    public async Task Single_node_commands_destroy_neither_the_backup_nor_the_database_when_they_fail(
+        string backUp, string restorePage, string restore, string damage)
     {
         var database = NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db"));
         await FillAsync(database);
@@ -69,9 +73,9 @@ public sealed class BackupCommandTests : IDisposable
 
         await _shell.RunAsync("rm --recursive volume/*");
         Assert.NotEqual(0, (await _shell.TryAsync(Block("recovery.md", backUp))).Code);
-        await _shell.RunAsync(Block("recovery.md", restore));
+        await _shell.RunAsync(Block(restorePage, restore));
         await _shell.RunAsync(damage);
-        Assert.NotEqual(0, (await _shell.TryAsync(Block("recovery.md", restore))).Code);
+        Assert.NotEqual(0, (await _shell.TryAsync(Block(restorePage, restore))).Code);
 
         await AssertSoundAsync(database);
     }
@@ -79,12 +83,18 @@ public sealed class BackupCommandTests : IDisposable
     [Fact]
     public async Task Saving_a_containers_volume_before_a_restore_does_not_start_the_node()
     {
-        var save = Block("recovery.md", "docker run --rm --volume webhook:/data");
+        var save = Block(ContainerPage, "docker run --rm --volume webhook:/data");
         var saved = await _shell.RunAsync($"mkdir restore; touch volume/webhook.db\n{save}\ntar --list --file restore/*.tar");
 
         Assert.Contains("webhook.db", saved, StringComparison.Ordinal);
         Assert.DoesNotContain("docker start", save, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("mkdir -p")]
+    [InlineData("pg_restore")]
+    public void Containers_use_the_tested_commands_of_the_systemd_restore(string start) =>
+        Assert.StartsWith(Block("recovery.md", start).TrimEnd(), Block(ContainerPage, start), StringComparison.Ordinal);
 
     private async Task BackUpPrivatelyAsync(string command)
     {

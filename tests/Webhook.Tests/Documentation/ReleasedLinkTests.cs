@@ -9,7 +9,7 @@ public sealed class ReleasedLinkTests
         string[] pages =
         [
             "containers.md", "install.md", "monitoring.md", "operating.md", "outbox.md", "production.md", "quickstart.md",
-            "recovery.md", "reverse-proxy.md", "sender.md", "sending.md", "sending-over-http.md",
+            "recovery.md", "reverse-proxy.md", "sender.md", "sending.md", "sending-over-http.md", "container-restore.md",
         ];
         Assert.All(pages, page => Assert.True(File.Exists(Repository.PathOf("docs", page))));
     }

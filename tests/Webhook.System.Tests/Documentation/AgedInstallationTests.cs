@@ -149,7 +149,7 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
     /// <summary>All later nodes use the renewed certificate, and would not start with the expired one.</summary>
     private async Task RenewCertificatesAsync()
     {
-        var output = await _shell.RunAsync(Block("security.md", "webhook certificates create"));
+        var output = await _shell.RunAsync(Block("security.md", "webhook certificates create certificates --name node sender\n"));
         Assert.DoesNotContain("Warning", output, StringComparison.Ordinal);
         _setup = _setup with
         {

@@ -32,7 +32,9 @@ public static class ApiSetup
             json.SerializerOptions.Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
             // The last resolver is the fallback for all types that the other resolvers don't handle.
             var resolvers = json.SerializerOptions.TypeInfoResolverChain;
-            resolvers[resolvers.Count - 1] = resolvers[resolvers.Count - 1].WithAddedModifier(AddOperatorHints);
+            resolvers[resolvers.Count - 1] = resolvers[resolvers.Count - 1]
+                .WithAddedModifier(AddOperatorHints)
+                .WithAddedModifier(WriteRequiredFields);
         });
         return services;
     }
@@ -71,6 +73,21 @@ public static class ApiSetup
     /// <summary>Applies the operation's policy to the route, so that a 403 comes before the request is read.</summary>
     internal static RouteHandlerBuilder Requires(this RouteHandlerBuilder route, Operation operation) =>
         route.RequireAuthorization(operation.Policy);
+
+    /// <summary>
+    /// The OpenAPI document lists constructor parameters without a default as required, and generated clients reject a response
+    /// that lacks one. So responses include them, even if the format between nodes omits a null.
+    /// </summary>
+    private static void WriteRequiredFields(JsonTypeInfo type)
+    {
+        foreach (var property in type.Properties)
+        {
+            if (property is { Get: not null, ShouldSerialize: not null, AssociatedParameter.HasDefaultValue: false })
+            {
+                property.ShouldSerialize = null;
+            }
+        }
+    }
 
     /// <summary>
     /// Replaces the error kind in a response with a hint appended to the error text. The hint can name a setting, which is safe

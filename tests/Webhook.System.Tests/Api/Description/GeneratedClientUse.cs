@@ -65,6 +65,10 @@ public static class GeneratedClientUse
         Assert.Equal("current", Assert.Single((await client.ListOutboxesAsync()).Outboxes).Status);
         Assert.True((await client.RetireOutboxAsync(Id)).Retired);
 
+        await client.PauseSubscriptionAsync(Id);
+        var withoutScope = new OAuthBody { Token_url = callbackUrl, Client_id = "results", Client_secret = "their-secret" };
+        Assert.Null((await client.PutSubscriptionAsync(Id, null, null, new PutBody { Oauth = withoutScope })).Oauth.Scope);
+
         Assert.StartsWith("whsec_", (await client.CreateSecretAsync(Id)).Secret);
         await FailsAsync(409, "Idempotency-Key", () => client.HandOverEventAsync(Id, "event-1", Lesson("Another Lesson")));
         await FailsAsync(404, "id", () => client.HandOverEventAsync("nobody", "event-1", Lesson("A Sample Lesson")));

@@ -3,7 +3,9 @@ using static Webhook.Domain.LifecycleTrigger;
 
 namespace Webhook.Domain;
 
-/// <summary>Every transition of an actor's <see cref="Lifecycle"/>. <c>docs/architecture.md</c> has the diagram.</summary>
+/// <summary>
+/// Every transition of an actor's <see cref="Lifecycle"/>. <c>docs/decisions/one-actor-per-subscription.md</c> has the diagram.
+/// </summary>
 public static class LifecycleRules
 {
     public static Lifecycle After(this Lifecycle state, LifecycleTrigger trigger) => (state, trigger) switch

@@ -1,6 +1,7 @@
 namespace Webhook.Tests.Documentation;
 
 /// <summary>The deployment guide's command that copies the database's CA certificate to the first node.</summary>
+[Trait("Category", "Gate")]
 public sealed class DatabaseCertificateCopyTests
 {
     [Fact]

@@ -206,6 +206,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_quota_error_is_retried_and_counts_as_a_failure_only_once_a_second_mailbox_has_it()
     {
         await using var server = await EximServer.StartAsync();

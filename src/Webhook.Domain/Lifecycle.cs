@@ -6,7 +6,7 @@ namespace Webhook.Domain;
 /// </summary>
 public enum Lifecycle
 {
-    /// <summary>Waiting for memory or, after an eviction, for the next retry or request.</summary>
+    /// <summary>Waiting for memory or, after an unload, for the next retry or request.</summary>
     Unloaded,
 
     /// <summary>Reading the snapshot and the journal.</summary>
@@ -21,7 +21,7 @@ public enum Lifecycle
     Checking,
 
     CheckingToPassivate,
-    CheckingToEvict,
+    CheckingToUnload,
 
     /// <summary>Checking the database at the end of a hand-off. The actor stops even if the check fails.</summary>
     CheckingToStop,

@@ -16,8 +16,8 @@ public static class LifecycleRules
 
         // A running check takes on the latest purpose, but nothing replaces a hand-off.
         (Running, PossibleLoss) => Checking,
-        (Running or Checking or CheckingToEvict, Idle) => CheckingToPassivate,
-        (Running or Checking or CheckingToPassivate, LowMemory) => CheckingToEvict,
+        (Running or Checking or CheckingToUnload, Idle) => CheckingToPassivate,
+        (Running or Checking or CheckingToPassivate, LowMemory) => CheckingToUnload,
         (_, HandOff) when state.IsLoaded() => CheckingToStop,
         (_, DatabaseCheckEnded) when state.IsChecking() => Running,
 
@@ -28,7 +28,7 @@ public static class LifecycleRules
     };
 
     public static bool IsChecking(this Lifecycle state) =>
-        state is Checking or CheckingToPassivate or CheckingToEvict or CheckingToStop;
+        state is Checking or CheckingToPassivate or CheckingToUnload or CheckingToStop;
 
     /// <summary>Whether the actor has the subscription's whole state.</summary>
     public static bool IsLoaded(this Lifecycle state) => state is not (Unloaded or Recovering or Repairing or Stopped);

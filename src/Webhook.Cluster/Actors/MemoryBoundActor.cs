@@ -6,9 +6,9 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Actors;
 
 /// <summary>
-/// A persistent actor that delays its recovery until the <see cref="MemoryBudget"/> admits it, and that can be evicted: it drops
-/// its state until the next retry is due. The shard does not notice an eviction, and no request is lost. An evicted actor keeps
-/// only its <see cref="EvictedState"/>, the size of its backlog, and its place in line among large backlogs.
+/// A persistent actor that delays its recovery until the <see cref="MemoryBudget"/> admits it, and that can be unloaded: it drops
+/// its state until the next retry is due. The shard does not notice an unload, and no request is lost. An unloaded actor keeps
+/// only its <see cref="UnloadedState"/>, the size of its backlog, and its place in line among large backlogs.
 /// </summary>
 public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersistentActor
 {
@@ -17,7 +17,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
     /// <summary>The base class's start or restart, which waits until the recovery is admitted.</summary>
     private Action? _startRecovery;
 
-    /// <summary>Uses the scheduler directly, because <see cref="AroundReceive"/> drops timer messages while evicted.</summary>
+    /// <summary>Uses the scheduler directly, because <see cref="AroundReceive"/> drops timer messages while unloaded.</summary>
     private ICancelable? _timer;
 
     /// <summary>The size of the backlog; null unless the previous instance has reported it.</summary>
@@ -33,8 +33,8 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
     protected MemoryBudget.Share Memory => memory;
 
-    /// <summary>What the previous instance has left; null if the actor was not evicted.</summary>
-    protected EvictedState? Evicted { get; private set; }
+    /// <summary>What the previous instance has left; null if the actor was not unloaded.</summary>
+    protected UnloadedState? Unloaded { get; private set; }
 
     /// <summary>Whether the node keeps a state that only this actor's recovery can bring back into the database.</summary>
     protected abstract bool HasStateToRepair { get; }
@@ -50,12 +50,12 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
         _startRecovery = () => base.AroundPostRestart(reason, message);
         switch (reason)
         {
-            case Eviction eviction:
-                Evicted = eviction.State;
-                _backlogBytes = eviction.BacklogBytes;
-                memory.Turn = eviction.Turn;
+            case Unloading unloading:
+                Unloaded = unloading.State;
+                _backlogBytes = unloading.BacklogBytes;
+                memory.Turn = unloading.Turn;
                 _timer = Context.System.Scheduler.ScheduleTellOnceCancelable(
-                    eviction.Duration, Self, new WakeUp(Instance), Self);
+                    unloading.Duration, Self, new WakeUp(Instance), Self);
                 break;
             case Postponement postponement:
                 _backlogBytes = postponement.BacklogBytes;
@@ -69,7 +69,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
     public sealed override void AroundPreRestart(Exception cause, object message)
     {
-        if (cause is not Eviction)
+        if (cause is not Unloading)
         {
             memory.LeaveLine();
         }
@@ -77,7 +77,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
         base.AroundPreRestart(cause, message);
     }
 
-    /// <summary>Unlike <see cref="PostStop"/>, this does not run for an eviction.</summary>
+    /// <summary>Unlike <see cref="PostStop"/>, this does not run for an unload.</summary>
     public sealed override void AroundPostStop()
     {
         memory.LeaveLine();
@@ -103,7 +103,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
                 StartRecovery();
                 break;
             case WakeUp:
-                Evicted = Evicted! with { IsDue = true };
+                Unloaded = Unloaded! with { IsDue = true };
                 RequestRecoveryForRetry();
                 break;
             case TurnGranted:
@@ -121,7 +121,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
                 break;
         }
 
-        // Drop all other messages: they concern state that the eviction discarded.
+        // Drop all other messages: they concern state that the unload discarded.
         return true;
     }
 
@@ -136,8 +136,8 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
     protected void Transition(LifecycleTrigger trigger) => Lifecycle = Lifecycle.After(trigger);
 
     /// <summary>Drops the state. The actor recovers after <paramref name="duration"/>, or earlier for a request.</summary>
-    protected void EvictFor(TimeSpan duration, EvictedState state) =>
-        Restart(new Eviction(memory.Bytes, memory.Turn, duration, state));
+    protected void UnloadFor(TimeSpan duration, UnloadedState state) =>
+        Restart(new Unloading(memory.Bytes, memory.Turn, duration, state));
 
     protected void WaitForTurn(long backlogBytes)
     {
@@ -147,7 +147,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
     /// <summary>
     /// Drops a state that has just been recovered, if its backlog turns out to be too large. The actor then waits for room like
-    /// any other large backlog. That frees memory sooner than an eviction, when a node takes over many full queues.
+    /// any other large backlog. That frees memory sooner than unloading, when a node takes over many full queues.
     /// </summary>
     protected bool TryPostpone(EventQueue held)
     {
@@ -222,7 +222,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
         public long BacklogBytes => backlogBytes;
     }
 
-    private sealed class Eviction(long backlogBytes, MemoryBudget.Turn? turn, TimeSpan duration, EvictedState state) : Exception
+    private sealed class Unloading(long backlogBytes, MemoryBudget.Turn? turn, TimeSpan duration, UnloadedState state) : Exception
     {
         public long BacklogBytes => backlogBytes;
 
@@ -230,7 +230,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
         public TimeSpan Duration => duration;
 
-        public EvictedState State => state;
+        public UnloadedState State => state;
     }
 
     /// <summary>A message to the actor itself while it is unloaded.</summary>

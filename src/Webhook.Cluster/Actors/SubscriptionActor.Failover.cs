@@ -133,7 +133,7 @@ public sealed partial class SubscriptionActor
             return;
         }
 
-        // A subscription that sends nothing can be evicted immediately, and a suspended one must first see its new data.
+        // A subscription that sends nothing can be unloaded immediately, and a suspended one must first see its new data.
         var maySend = _machine.Durable is { IsActive: true, IsPaused: false, IsSuspended: false };
         if (!maySend || !TryPostpone(_machine.Durable.Held))
         {
@@ -162,7 +162,7 @@ public sealed partial class SubscriptionActor
         Transition(LifecycleTrigger.Ready);
         _recoveredRecord = LastSequenceNr;
         Rounds.SetChecked(this, _checkRound ?? Rounds.Current);
-        _machine.Recovered(backoff, Now, Evicted);
+        _machine.Recovered(backoff, Now, Unloaded);
     }
 
     private void OnMessageDuringRepair(object message)
@@ -304,7 +304,7 @@ public sealed partial class SubscriptionActor
         {
             ReportFailure(result);
             // An idle actor retries on its next receive timeout, which keeps the log quiet during a database outage.
-            if (check is Lifecycle.Checking or Lifecycle.CheckingToEvict)
+            if (check is Lifecycle.Checking or Lifecycle.CheckingToUnload)
             {
                 RepeatCheckLater(check == Lifecycle.Checking ? LifecycleTrigger.PossibleLoss : LifecycleTrigger.LowMemory);
             }
@@ -349,9 +349,9 @@ public sealed partial class SubscriptionActor
         {
             PassivateIfIdle();
         }
-        else if (check == Lifecycle.CheckingToEvict)
+        else if (check == Lifecycle.CheckingToUnload)
         {
-            _machine.EvictionRequested(Now);
+            _machine.UnloadRequested(Now);
         }
     }
 

@@ -74,8 +74,8 @@ internal sealed partial class WakeSweep(
     }
 
     /// <summary>
-    /// Starts the subscription's actor unless it is running, as slow and evicted actors are. Uses sharding's own messages, which
-    /// never reach the actor: a query would delay passivation, and would load an evicted subscription ahead of others that are
+    /// Starts the subscription's actor unless it is running, as slow and unloaded actors are. Uses sharding's own messages, which
+    /// never reach the actor: a query would delay passivation, and would load an unloaded subscription ahead of others that are
     /// waiting for memory.
     /// </summary>
     private async Task<bool> TryWakeAsync(string id, CancellationToken cancellationToken)

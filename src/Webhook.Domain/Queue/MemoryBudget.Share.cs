@@ -35,10 +35,10 @@ public sealed partial class MemoryBudget
         /// <summary>The memory that the recovery reserves once it is admitted.</summary>
         private long _recoveryBytes;
 
-        /// <summary>The eviction callback; null while the share must not be evicted.</summary>
-        private Action? _onEvictionRequested;
+        /// <summary>The unload callback; null while the share must not be unloaded.</summary>
+        private Action? _onUnloadRequested;
 
-        /// <summary>Whether an eviction has been requested, and neither carried out nor declined.</summary>
+        /// <summary>Whether an unload has been requested, and neither carried out nor declined.</summary>
         private bool _isLeaving;
 
         /// <summary>Whether the backlog was loaded without room, and so does not count as staying.</summary>
@@ -56,11 +56,11 @@ public sealed partial class MemoryBudget
         /// <summary>The memory that the subscription's events use.</summary>
         public long Bytes { get; private set; }
 
-        /// <summary>Whether an eviction would free nothing.</summary>
+        /// <summary>Whether unloading would free nothing.</summary>
         public bool IsEmpty => Bytes == 0 && _windowBytes == 0;
 
-        /// <summary>Whether the reason for an eviction request still holds.</summary>
-        public bool ShouldBeEvicted => budget.IsLarge(Bytes) || (_isLeaving && budget.WindowsUsed > 1);
+        /// <summary>Whether the reason for an unload request still holds.</summary>
+        public bool ShouldBeUnloaded => budget.IsLarge(Bytes) || (_isLeaving && budget.WindowsUsed > 1);
 
         /// <summary>The memory that these events use.</summary>
         public static long SizeOf(EventQueue held) =>
@@ -97,24 +97,24 @@ public sealed partial class MemoryBudget
             }
         }
 
-        /// <summary>Notes a write. The latest writes are evicted last, because a database failover may lose them.</summary>
+        /// <summary>Notes a write. The latest writes are unloaded last, because a database failover may lose them.</summary>
         public void NoteWrite(DateTimeOffset now) => _lastWrite = now.UtcTicks;
 
         /// <summary>
-        /// Sets whether the subscription may be evicted, which is the case while it has no attempt due. Either way, an earlier
-        /// eviction request no longer counts.
+        /// Sets whether the subscription may be unloaded, which is the case while it has no attempt due. Either way, an earlier
+        /// unload request no longer counts.
         /// </summary>
-        /// <param name="onEvictionRequested">Called once when the memory is needed; null prevents eviction.</param>
-        public void SetEvictable(Action? onEvictionRequested)
+        /// <param name="onUnloadRequested">Called once when the memory is needed; null prevents unloading.</param>
+        public void SetUnloadable(Action? onUnloadRequested)
         {
             lock (budget._lock)
             {
                 Unregister();
-                _onEvictionRequested = onEvictionRequested;
+                _onUnloadRequested = onUnloadRequested;
                 _isLeaving = false;
                 _sortedWrite = _lastWrite;
                 Register();
-                budget.RequestEvictions();
+                budget.RequestUnloads();
             }
         }
 
@@ -143,14 +143,14 @@ public sealed partial class MemoryBudget
             onAdmitted();
         }
 
-        internal void RequestEviction()
+        internal void RequestUnload()
         {
-            var evict = _onEvictionRequested!;
+            var unload = _onUnloadRequested!;
             Unregister();
-            _onEvictionRequested = null;
+            _onUnloadRequested = null;
             _isLeaving = true;
             Register();
-            evict();
+            unload();
         }
 
         /// <summary>A state stays in memory until its notifications or resent events are accepted.</summary>
@@ -186,37 +186,37 @@ public sealed partial class MemoryBudget
                 Register();
                 budget.AdmitWaiting();
                 budget.GrantTurns();
-                budget.RequestEvictions();
+                budget.RequestUnloads();
             }
         }
 
-        /// <summary>Takes the share out of the eviction's bookkeeping, which depends on its sizes and sort keys.</summary>
+        /// <summary>Takes the share out of the sets of unloadable shares, which depend on its sizes and sort keys.</summary>
         private void Unregister()
         {
             budget._leavingWindows -= _isLeaving ? _windowBytes : 0;
-            if (_onEvictionRequested is not null)
+            if (_onUnloadRequested is not null)
             {
-                budget._evictableBySize.Remove(this);
-                budget._evictableByLastWrite.Remove(this);
+                budget._unloadableBySize.Remove(this);
+                budget._unloadableByLastWrite.Remove(this);
             }
         }
 
         private void Register()
         {
             budget._leavingWindows += _isLeaving ? _windowBytes : 0;
-            if (_onEvictionRequested is null)
+            if (_onUnloadRequested is null)
             {
                 return;
             }
 
             if (Bytes > 0)
             {
-                budget._evictableBySize.Add(this);
+                budget._unloadableBySize.Add(this);
             }
 
             if (_windowBytes > 0)
             {
-                budget._evictableByLastWrite.Add(this);
+                budget._unloadableByLastWrite.Add(this);
             }
         }
 

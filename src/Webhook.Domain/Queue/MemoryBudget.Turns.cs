@@ -39,7 +39,7 @@ public sealed partial class MemoryBudget
         /// <summary>Whether the subscription may start POSTs. It keeps that right for as long as it stays in memory.</summary>
         public bool HasRoom { get; private set; }
 
-        /// <summary>Null unless the backlog is waiting for room. An eviction passes the turn on to the next share.</summary>
+        /// <summary>Null unless the backlog is waiting for room. Unloading passes the turn on to the next share.</summary>
         public Turn? Turn { get; set; }
 
         /// <summary>Whether a backlog of this size must wait for its turn before it is delivered.</summary>

@@ -5,8 +5,8 @@ namespace Webhook.Domain;
 /// many established customers never make the node reject a healthy customer's events.
 /// </summary>
 /// <remarks>
-/// Once half of the events' budget is used, subscriptions with a large backlog reject new events, and are evicted while they have
-/// nothing due. When windows exceed their budget, any subscription with nothing due may be evicted. Recoveries wait for
+/// Once half of the events' budget is used, subscriptions with a large backlog reject new events, and are unloaded while they
+/// have nothing due. When windows exceed their budget, any subscription with nothing due may be unloaded. Recoveries wait for
 /// room in both budgets, and large backlogs take turns to send.
 /// </remarks>
 /// <param name="limit">The hard limit for queued events, in bytes.</param>
@@ -56,10 +56,10 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     private readonly RecoveryQueue _background = new(WindowBackgroundLimit);
 
     /// <summary>Subscriptions that have events in memory but no attempt due.</summary>
-    private readonly SortedSet<Share> _evictableBySize = new(Share.BySize);
+    private readonly SortedSet<Share> _unloadableBySize = new(Share.BySize);
 
     /// <summary>Subscriptions that have a window in memory but no attempt due.</summary>
-    private readonly SortedSet<Share> _evictableByLastWrite = new(Share.ByLastWrite);
+    private readonly SortedSet<Share> _unloadableByLastWrite = new(Share.ByLastWrite);
 
     private long _held;
     private long _windows;
@@ -76,7 +76,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// <summary>The part of <see cref="_windows"/> that stopped actors have left for their next incarnations.</summary>
     private long _retainedWindows;
 
-    /// <summary>The part of <see cref="_windows"/> whose eviction has been requested.</summary>
+    /// <summary>The part of <see cref="_windows"/> whose unloading has been requested.</summary>
     private long _leavingWindows;
 
     private long _reserved;
@@ -86,7 +86,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// <summary>The fraction of the events' budget in use; 1 is the hard limit.</summary>
     public double Used => (double)Volatile.Read(ref _held) / limit;
 
-    /// <summary>Whether memory is low, so that subscriptions with a large backlog reject events and may be evicted.</summary>
+    /// <summary>Whether memory is low, so that subscriptions with a large backlog reject events and may be unloaded.</summary>
     public bool IsScarce => Used >= 0.5;
 
     /// <summary>Whether the hard limit is reached, at which every new event is rejected.</summary>
@@ -145,19 +145,19 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     }
 
     /// <summary>
-    /// Asks the largest backlog to leave if memory is low. Each eviction calls this method again, so that continues as long as
+    /// Asks the largest backlog to leave if memory is low. Each unload calls this method again, so that continues as long as
     /// necessary. Windows are small and many, so as many as necessary are asked together.
     /// </summary>
-    private void RequestEvictions()
+    private void RequestUnloads()
     {
-        if (IsScarce && _evictableBySize.Max is { } largest && IsLarge(largest.Bytes))
+        if (IsScarce && _unloadableBySize.Max is { } largest && IsLarge(largest.Bytes))
         {
-            largest.RequestEviction();
+            largest.RequestUnload();
         }
 
-        while (_windows - _leavingWindows > windowBudget && _evictableByLastWrite.Min is { } oldest)
+        while (_windows - _leavingWindows > windowBudget && _unloadableByLastWrite.Min is { } oldest)
         {
-            oldest.RequestEviction();
+            oldest.RequestUnload();
         }
     }
 

@@ -17,7 +17,7 @@ public sealed class LifecycleRulesTests
     [InlineData(Running, Admitted, StateWasKept, Ready)]
     [InlineData(Checking, Admitted, Ready, PossibleLoss)]
     [InlineData(CheckingToPassivate, Admitted, Ready, PossibleLoss, Idle)]
-    [InlineData(CheckingToEvict, Admitted, Ready, Idle, LowMemory)]
+    [InlineData(CheckingToUnload, Admitted, Ready, Idle, LowMemory)]
     [InlineData(Passivating, Admitted, Ready, Idle, DatabaseCheckEnded, Passivate)]
     [InlineData(Running, Admitted, Ready, Passivate, RequestReturned)]
     public void The_diagrams_paths_lead_to_their_states(Lifecycle expected, params LifecycleTrigger[] triggers) =>

@@ -38,7 +38,7 @@ public sealed class WindowBudgetNodeTests : IDisposable
         await AwaitWithinBudgetAsync();
         foreach (var id in Ids)
         {
-            // Each duplicate loads a window, and is rejected if the evictions have fallen behind.
+            // Each duplicate loads a window, and is rejected if the unloads have fallen behind.
             await Eventually.TrueAsync(() => !_memory.AreWindowsUsedUp, "there is room for another window");
             await node.SendAsync(id, "event-1");
             var view = await node.AwaitAsync(id, view => view.GetProperty("undelivered").GetInt32() == 0, "nothing is queued");

@@ -18,7 +18,7 @@ public sealed class MemoryTests : ActorSpec
     }
 
     [Fact]
-    public void An_evicted_actor_with_a_large_backlog_rejects_events_but_replies_to_queries_and_retries()
+    public void An_unloaded_actor_with_a_large_backlog_rejects_events_but_replies_to_queries_and_retries()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -44,7 +44,7 @@ public sealed class MemoryTests : ActorSpec
     }
 
     [Fact]
-    public void An_evicted_actor_accepts_events_again_once_its_backlog_is_no_longer_large()
+    public void An_unloaded_actor_accepts_events_again_once_its_backlog_is_no_longer_large()
     {
         const int limit = 10_000_000;
         Services = Services with { Memory = new MemoryBudget(limit) };

@@ -31,7 +31,7 @@ public sealed class BacklogTurnTests
         backlog.Minutes(60);
         Assert.Empty(backlog.Posts);
         Assert.Equal((Phase.Delivering, null, false), (backlog.Phase, backlog.Durable.Retry, backlog.MayPassivate));
-        Assert.Equal((true, TimeSpan.Zero), backlog.Eviction);
+        Assert.Equal((true, TimeSpan.Zero), backlog.Unloading);
 
         Fill(percent: 74);
         backlog.Confirm();
@@ -60,7 +60,7 @@ public sealed class BacklogTurnTests
         var backlog = StartDraining(_memory);
         Fill(percent: 75);
         backlog.Finish("b", End.Busy(TimeSpan.FromSeconds(retryAfter), status));
-        Assert.Equal((Phase.Waiting, keepsTurn), (backlog.Phase, !backlog.Eviction.IsEvicted));
+        Assert.Equal((Phase.Waiting, keepsTurn), (backlog.Phase, !backlog.Unloading.IsUnloaded));
     }
 
     [Fact]
@@ -72,10 +72,10 @@ public sealed class BacklogTurnTests
         backlog.Endpoint = _ => busy;
         backlog.Finish("b", busy);
         backlog.Seconds(6);
-        Assert.False(backlog.Eviction.IsEvicted);
+        Assert.False(backlog.Unloading.IsUnloaded);
 
         backlog.Seconds(6);
-        Assert.True(backlog.Eviction.IsEvicted);
+        Assert.True(backlog.Unloading.IsUnloaded);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class BacklogTurnTests
         Fill(percent: 75);
         backlog.JumpClock(TimeSpan.FromHours(-1));
         backlog.Finish("b", End.Busy(TimeSpan.FromMinutes(1)));
-        Assert.True(backlog.Eviction.IsEvicted);
+        Assert.True(backlog.Unloading.IsUnloaded);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class BacklogTurnTests
         Fill(percent: 75);
         backlog.Finish("b", End.Busy(null));
         backlog.Restart();
-        Assert.True(backlog.Eviction.IsEvicted);
+        Assert.True(backlog.Unloading.IsUnloaded);
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class BacklogTurnTests
         var small = StartDraining(memory);
         new MemoryBudget.Share(memory).Hold(EventQueue.None, 0, windowBytes: Limit);
         small.Finish("b", End.Busy(null));
-        Assert.Equal((true, TimeSpan.FromSeconds(1)), small.Eviction);
+        Assert.Equal((true, TimeSpan.FromSeconds(1)), small.Unloading);
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class BacklogTurnTests
 
         Assert.Equal(2, healthy.Durable.Delivered);
         Assert.All(backlogs, backlog => Assert.NotNull(backlog.InFlight.Throttle.CurrentPause));
-        Assert.DoesNotContain(backlogs, backlog => backlog.Eviction.IsEvicted);
+        Assert.DoesNotContain(backlogs, backlog => backlog.Unloading.IsUnloaded);
     }
 
     [Fact]

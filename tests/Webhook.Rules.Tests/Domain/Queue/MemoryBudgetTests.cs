@@ -55,7 +55,7 @@ public sealed class MemoryBudgetTests
     [Theory]
     [InlineData(422)]
     [InlineData(500)]
-    public void When_memory_is_scarce_a_small_backlog_is_neither_rejected_nor_evicted(int status)
+    public void When_memory_is_scarce_a_small_backlog_is_neither_rejected_nor_unloaded(int status)
     {
         var small = Active();
         small.Endpoint = _ => status == 422 ? End.Refused : End.Broken;
@@ -63,7 +63,7 @@ public sealed class MemoryBudgetTests
         Fill(Active(), upTo: 0.5);
         Assert.IsType<Accepted>(small.Accept("b"));
         small.Minutes(1);
-        Assert.False(small.Eviction.IsEvicted);
+        Assert.False(small.Unloading.IsUnloaded);
     }
 
     [Fact]
@@ -90,38 +90,38 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void The_largest_backlog_is_evicted_first_and_eviction_stops_when_memory_is_no_longer_scarce()
+    public void The_largest_backlog_is_unloaded_first_and_unloading_stops_when_memory_is_no_longer_scarce()
     {
         var requested = new Queue<MemoryBudget.Share>();
         foreach (var bytes in new[] { 100_000, 250_000, 50_000, 150_000 })
         {
             var share = new MemoryBudget.Share(_memory);
             share.Hold(EventQueue.None, bytes);
-            share.SetEvictable(() => requested.Enqueue(share));
+            share.SetUnloadable(() => requested.Enqueue(share));
         }
 
         new MemoryBudget.Share(_memory).Hold(EventQueue.None, 400_000);
-        var evicted = new List<long>();
+        var unloaded = new List<long>();
         while (requested.TryDequeue(out var share))
         {
-            evicted.Add(share.Bytes);
+            unloaded.Add(share.Bytes);
             share.Release();
         }
 
-        Assert.Equal([250_000, 150_000], evicted);
+        Assert.Equal([250_000, 150_000], unloaded);
     }
 
     [Fact]
-    public void A_subscription_with_a_request_in_flight_is_not_evicted()
+    public void A_subscription_with_a_request_in_flight_is_not_unloaded()
     {
         var slow = Active();
         Fill(slow, upTo: 0.5);
         slow.Confirm();
-        Assert.False(slow.Eviction.IsEvicted);
+        Assert.False(slow.Unloading.IsUnloaded);
     }
 
     [Fact]
-    public void Evicted_large_backlogs_leave_the_last_quarter_of_the_budget_to_other_recoveries()
+    public void Unloaded_large_backlogs_leave_the_last_quarter_of_the_budget_to_other_recoveries()
     {
         var memory = new MemoryBudget(100 * Mebibyte);
         var (busy, large, unknown) = (new MemoryBudget.Share(memory), new MemoryBudget.Share(memory), new MemoryBudget.Share(memory));
@@ -137,23 +137,23 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void A_waiting_subscription_is_evicted_until_its_retry_only_if_memory_is_scarce()
+    public void A_waiting_subscription_is_unloaded_until_its_retry_only_if_memory_is_scarce()
     {
         var waiting = Active();
         waiting.Endpoint = _ => End.Broken;
         waiting.Accept("a", Payload);
         waiting.Minutes(1);
-        Assert.Equal((Phase.Waiting, false), (waiting.Phase, waiting.Eviction.IsEvicted));
+        Assert.Equal((Phase.Waiting, false), (waiting.Phase, waiting.Unloading.IsUnloaded));
 
         Fill(Active(), upTo: 0.5);
         waiting.Confirm();
-        Assert.Equal((true, TimeSpan.FromMinutes(4)), waiting.Eviction);
+        Assert.Equal((true, TimeSpan.FromMinutes(4)), waiting.Unloading);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_subscription_with_nothing_scheduled_can_be_evicted(bool isPaused)
+    public void A_subscription_with_nothing_scheduled_can_be_unloaded(bool isPaused)
     {
         var quiet = Active();
         if (isPaused)
@@ -165,10 +165,10 @@ public sealed class MemoryBudgetTests
         quiet.Accept("large", Payload);
         quiet.Minutes(15);
         Assert.Equal(isPaused ? Phase.Paused : Phase.Suspended, quiet.Phase);
-        Assert.False(quiet.Eviction.IsEvicted);
+        Assert.False(quiet.Unloading.IsUnloaded);
         Fill(Active(), upTo: 0.5);
         quiet.Confirm();
-        Assert.Equal((true, null), quiet.Eviction);
+        Assert.Equal((true, null), quiet.Unloading);
     }
 
     [Fact]

@@ -55,20 +55,20 @@ public sealed class WindowBudgetTests
     }
 
     [Fact]
-    public void An_idle_subscription_is_evicted_only_once_the_budget_is_exceeded()
+    public void An_idle_subscription_is_unloaded_only_once_the_budget_is_exceeded()
     {
         var idle = Idle();
         Fill(0.99);
         idle.Confirm();
-        Assert.False(idle.Eviction.IsEvicted);
+        Assert.False(idle.Unloading.IsUnloaded);
 
         Fill(1);
         idle.Confirm();
-        Assert.Equal((true, null), idle.Eviction);
+        Assert.Equal((true, null), idle.Unloading);
     }
 
     [Fact]
-    public void A_waiting_subscription_with_a_small_backlog_is_evicted_until_its_retry()
+    public void A_waiting_subscription_with_a_small_backlog_is_unloaded_until_its_retry()
     {
         var waiting = TestSubscription.Active(memory: _memory);
         waiting.Endpoint = _ => End.Broken;
@@ -76,25 +76,25 @@ public sealed class WindowBudgetTests
         waiting.Minutes(1);
         Fill(1);
         waiting.Confirm();
-        Assert.Equal((true, TimeSpan.FromMinutes(4)), waiting.Eviction);
+        Assert.Equal((true, TimeSpan.FromMinutes(4)), waiting.Unloading);
     }
 
     [Fact]
-    public void A_subscription_is_evicted_only_after_its_request_has_ended()
+    public void A_subscription_is_unloaded_only_after_its_request_has_ended()
     {
         var slow = TestSubscription.Active(memory: _memory);
         slow.Accept("a");
         Fill(1);
         slow.Confirm();
-        Assert.False(slow.Eviction.IsEvicted);
+        Assert.False(slow.Unloading.IsUnloaded);
 
         slow.Finish("a", End.Ok);
         slow.Seconds(1);
-        Assert.True(slow.Eviction.IsEvicted);
+        Assert.True(slow.Unloading.IsUnloaded);
     }
 
     [Fact]
-    public void A_subscription_is_evicted_only_after_its_dropped_payloads_are_deleted()
+    public void A_subscription_is_unloaded_only_after_its_dropped_payloads_are_deleted()
     {
         var paused = TestSubscription.Active(memory: _memory);
         paused.Pause();
@@ -103,12 +103,12 @@ public sealed class WindowBudgetTests
         paused.Drop("a");
         Fill(1);
         paused.Confirm();
-        Assert.False(paused.Eviction.IsEvicted);
+        Assert.False(paused.Unloading.IsUnloaded);
 
         paused.KeepsPayloads = false;
         paused.Minutes(1);
         Assert.Equal(["a"], paused.Deleted);
-        Assert.True(paused.Eviction.IsEvicted);
+        Assert.True(paused.Unloading.IsUnloaded);
     }
 
     [Fact]
@@ -120,31 +120,31 @@ public sealed class WindowBudgetTests
         unwritten.Restart();
         TestSubscription[] order = [unwritten, oldest, latest];
 
-        // Each step exceeds the threshold by half a window more than the evictions so far have freed.
+        // Each step exceeds the threshold by half a window more than the unloads so far have freed.
         var window = latest.Durable.Deduplication.Bytes;
         var used = (long)(_memory.WindowsUsed * Budget);
-        for (var evicted = 1; evicted <= order.Length; evicted++)
+        for (var unloaded = 1; unloaded <= order.Length; unloaded++)
         {
-            _others.Hold(EventQueue.None, 0, Budget - used + (evicted * window) - (window / 2));
+            _others.Hold(EventQueue.None, 0, Budget - used + (unloaded * window) - (window / 2));
             Array.ForEach(order, subscription => subscription.Confirm());
-            Assert.Equal(order.Select((_, i) => i < evicted), order.Select(subscription => subscription.Eviction.IsEvicted));
+            Assert.Equal(order.Select((_, i) => i < unloaded), order.Select(subscription => subscription.Unloading.IsUnloaded));
         }
     }
 
     [Fact]
-    public void A_declined_eviction_passes_to_the_next_subscription()
+    public void A_declined_unload_passes_to_the_next_subscription()
     {
         var requested = new List<MemoryBudget.Share>();
         var shares = Enumerable.Range(0, 3).Select(_ => new MemoryBudget.Share(_memory)).ToList();
         foreach (var share in shares)
         {
             share.Hold(EventQueue.None, 0, Mebibyte);
-            share.SetEvictable(() => requested.Add(share));
+            share.SetUnloadable(() => requested.Add(share));
         }
 
         Fill(0.975);
         Assert.Equal([shares[0]], requested);
-        shares[0].SetEvictable(null);
+        shares[0].SetUnloadable(null);
         Assert.Equal([shares[0], shares[1]], requested);
         shares[1].Release();
         Assert.Equal([shares[0], shares[1]], requested);
@@ -236,11 +236,11 @@ public sealed class WindowBudgetTests
         Fill(1);
         Fill(0.5);
         idle.Confirm();
-        Assert.False(idle.Eviction.IsEvicted);
+        Assert.False(idle.Unloading.IsUnloaded);
 
         Fill(1);
         idle.Confirm();
-        Assert.True(idle.Eviction.IsEvicted);
+        Assert.True(idle.Unloading.IsUnloaded);
     }
 
     [Theory]
@@ -257,7 +257,7 @@ public sealed class WindowBudgetTests
         idle.Do(new DeleteExpired(TestSubscription.Id, idle.Now));
         Fill(1);
         idle.Confirm();
-        Assert.True(idle.Eviction.IsEvicted);
+        Assert.True(idle.Unloading.IsUnloaded);
     }
 
     [Fact]
@@ -269,7 +269,7 @@ public sealed class WindowBudgetTests
             var share = new MemoryBudget.Share(_memory);
             var isRequested = false;
             share.Hold(EventQueue.None, 0, Mebibyte / 2);
-            share.SetEvictable(() => isRequested = true);
+            share.SetUnloadable(() => isRequested = true);
             share.Hold(EventQueue.None, 0, 2 * Mebibyte);
             Assert.True(isRequested);
             share.Release();
@@ -286,7 +286,7 @@ public sealed class WindowBudgetTests
         _others.Hold(EventQueue.None, 0, Budget - tested.Durable.Deduplication.Bytes);
         tested.Confirm();
         other.Confirm();
-        Assert.Equal((false, true), (tested.Eviction.IsEvicted, other.Eviction.IsEvicted));
+        Assert.Equal((false, true), (tested.Unloading.IsUnloaded, other.Unloading.IsUnloaded));
     }
 
     [Fact]
@@ -297,7 +297,7 @@ public sealed class WindowBudgetTests
         paused.AcceptAll("a", "b");
         Fill(1);
         paused.Confirm();
-        Assert.Equal((true, 2), (paused.Eviction.IsEvicted, paused.ListRows[^1].Undelivered));
+        Assert.Equal((true, 2), (paused.Unloading.IsUnloaded, paused.ListRows[^1].Undelivered));
     }
 
     private TestSubscription Idle(int writtenAfterMinutes = 0)

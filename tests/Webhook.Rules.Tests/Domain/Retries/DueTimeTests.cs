@@ -188,9 +188,9 @@ public class DueTimeTests
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.Finish("a", End.Broken);
-        var kept = subscription.Machine.CreateEvictedState(subscription.Now + Interval);
+        var kept = subscription.Machine.CreateUnloadedState(subscription.Now + Interval);
         subscription.JumpClock(TimeSpan.FromHours(-1));
-        subscription.Restart(evicted: kept with { IsDue = hasFired });
+        subscription.Restart(unloaded: kept with { IsDue = hasFired });
         Assert.Equal(hasFired, subscription.Open.Any());
     }
 }

@@ -8,14 +8,14 @@ using Webhook.Messages;
 namespace Webhook.Tests.Actors;
 
 /// <summary>A subscription on a node whose budget for deduplication windows is full.</summary>
-public sealed class WindowEvictionTests : ActorSpec
+public sealed class WindowUnloadingTests : ActorSpec
 {
     private const int Budget = 100_000;
 
     private readonly MemoryBudget.Share _others;
     private double _othersUsed;
 
-    public WindowEvictionTests()
+    public WindowUnloadingTests()
     {
         var memory = new MemoryBudget(long.MaxValue, Budget);
         Services = Services with { Memory = memory, Stopped = new StoppedActors(Interval, memory) };
@@ -55,7 +55,7 @@ public sealed class WindowEvictionTests : ActorSpec
     }
 
     [Fact]
-    public void A_check_that_began_before_a_suspected_loss_is_repeated_before_the_eviction()
+    public void A_check_that_began_before_a_suspected_loss_is_repeated_before_the_unload()
     {
         StartIdle();
         var checks = 0;
@@ -97,7 +97,7 @@ public sealed class WindowEvictionTests : ActorSpec
     }
 
     [Fact]
-    public void An_evicted_actor_recognizes_duplicates_and_retries_on_time()
+    public void An_unloaded_actor_recognizes_duplicates_and_retries_on_time()
     {
         var actor = StartWaiting();
         var dueAt = Time.Now + Interval;
@@ -106,7 +106,7 @@ public sealed class WindowEvictionTests : ActorSpec
 
         actor.Tell(Event(1), TestActor);
         ExpectMsg<Duplicate>();
-        AwaitEvicted(actor);
+        AwaitUnloaded(actor);
 
         Time.AdvanceTo(dueAt - TimeSpan.FromSeconds(1));
         Assert.Equal((false, 0), (IsLoaded, Posts.Unseen));
@@ -115,7 +115,7 @@ public sealed class WindowEvictionTests : ActorSpec
     }
 
     [Fact]
-    public void An_evicted_actor_remembers_which_probes_have_failed()
+    public void An_unloaded_actor_remembers_which_probes_have_failed()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -126,7 +126,7 @@ public sealed class WindowEvictionTests : ActorSpec
         first.Answer(500);
         AwaitPhase(actor, Phase.Waiting);
         Fill(1);
-        AwaitEvicted(actor);
+        AwaitUnloaded(actor);
 
         Time.Advance(Interval);
         Posts.Next().Answer(500);
@@ -167,7 +167,7 @@ public sealed class WindowEvictionTests : ActorSpec
 
         Fill(1.2);
         AwaitAssert(() => Assert.True(isChecked));
-        AwaitEvicted(actor);
+        AwaitUnloaded(actor);
 
         Time.AdvanceTo(dueAt - TimeSpan.FromSeconds(1));
         Assert.Equal(0, Posts.Unseen);
@@ -194,7 +194,7 @@ public sealed class WindowEvictionTests : ActorSpec
     {
         var actor = StartWaiting();
         Fill(1.5);
-        AwaitEvicted(actor);
+        AwaitUnloaded(actor);
 
         actor.Tell(Event(2), TestActor);
         Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
@@ -237,7 +237,7 @@ public sealed class WindowEvictionTests : ActorSpec
     }
 
     /// <summary>Also waits for the next instance, which sets the timer for the retry.</summary>
-    private void AwaitEvicted(IActorRef actor)
+    private void AwaitUnloaded(IActorRef actor)
     {
         AwaitAssert(() => Assert.False(IsLoaded));
         AwaitMailbox(actor);

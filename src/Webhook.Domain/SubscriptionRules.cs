@@ -168,7 +168,7 @@ public static class SubscriptionRules
         return next with
         {
             // If the endpoint was only busy, the events that it just refused are due again.
-            Held = restores && next.Retry is { ShortWaits: > 0 } ? held.EndDeferrals(next.ConsecutiveRefusals) : held,
+            Held = restores && next.Retry is { QuickRetries: > 0 } ? held.EndDeferrals(next.ConsecutiveRefusals) : held,
             Attempts = RecentAttempts.Append(next.Attempts, e.Deliveries, static d => d.Attempt),
             Delivered = next.Delivered + e.Deliveries.Count,
             DeliveredAt = e.At,

@@ -12,7 +12,7 @@ public sealed record RecordOutcome(string SubscriptionId, Attempt Attempt, PostR
     public RecordOutcome? Probe { get; init; }
 
     /// <summary>
-    /// Whether the failure counts towards the retry limit without a short retry first. Set when a recent short retry has shown
+    /// Whether the failure counts towards the retry limit without a quick retry first. Set when a recent quick retry has shown
     /// that the endpoint is not just busy.
     /// </summary>
     public bool CountsImmediately { get; init; }

@@ -66,7 +66,7 @@ internal static class AttemptRules
         }
 
         return outcome.Result.Status != RetryRules.TooManyRequests
-            && (state.Retry is { ShortWaits: > 0 } || outcome.CountsImmediately);
+            && (state.Retry is { QuickRetries: > 0 } || outcome.CountsImmediately);
     }
 
     /// <summary>

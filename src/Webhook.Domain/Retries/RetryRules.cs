@@ -10,10 +10,10 @@ internal static class RetryRules
     public const int TooManyRequests = 429;
 
     /// <summary>
-    /// How many short retries (seconds apart) a recently healthy endpoint gets before the regular retries start. For 429
-    /// responses, short retries are limited by time instead.
+    /// How many quick retries (seconds apart) a recently healthy endpoint gets before the regular retries start. For 429
+    /// responses, quick retries are limited by time instead.
     /// </summary>
-    private const int MaxShortWaits = 2;
+    private const int MaxQuickRetries = 2;
 
     /// <summary>Schedules the next retry, or suspends the subscription after the last retry.</summary>
     /// <param name="policy">The retry interval and the number of retries.</param>
@@ -36,9 +36,9 @@ internal static class RetryRules
             retry = retry with { RateLimitedSince = retry.RateLimitedSince ?? now };
         }
 
-        if (GetsShortRetry(policy, state, outcome.Result, isRefused, now))
+        if (GetsQuickRetry(policy, state, outcome.Result, isRefused, now))
         {
-            return new AttemptFailed(record, FailureConsequence.Wait, ShortRetry(policy, retry, outcome, now), now);
+            return new AttemptFailed(record, FailureConsequence.Wait, QuickRetry(policy, retry, outcome, now), now);
         }
 
         if (HasRetriesLeft(policy, state) && !isRefused)
@@ -56,9 +56,9 @@ internal static class RetryRules
     private static Retry RegularRetry(
         DeliveryPolicy policy, SubscriptionState state, Retry retry, RecordOutcome outcome, DateTimeOffset now)
     {
-        // Short retries must not delay the regular retry: count from the first failure, unless that interval has already passed.
+        // Quick retries must not delay the regular retry: count from the first failure, unless that interval has already passed.
         DateTimeOffset? since = null;
-        if (retry is { ShortWaits: > 0, RateLimitedSince: null } && state.FailingSince + policy.Interval > now)
+        if (retry is { QuickRetries: > 0, RateLimitedSince: null } && state.FailingSince + policy.Interval > now)
         {
             since = state.FailingSince;
         }
@@ -67,7 +67,7 @@ internal static class RetryRules
         return retry with
         {
             Number = retry.Number + 1,
-            ShortWaits = null,
+            QuickRetries = null,
             Wait = BackoffAfter(result, policy.Interval, RequestedDelay(result), now, since),
         };
     }
@@ -82,23 +82,23 @@ internal static class RetryRules
     }
 
     /// <summary>A retry within seconds, for an endpoint that may only be busy. It does not use up a regular retry.</summary>
-    private static Retry ShortRetry(DeliveryPolicy policy, Retry retry, RecordOutcome outcome, DateTimeOffset now)
+    private static Retry QuickRetry(DeliveryPolicy policy, Retry retry, RecordOutcome outcome, DateTimeOffset now)
     {
-        var shortWaits = retry.ShortWaits ?? 0;
-        var wait = ShortWait(outcome.Result.Status == TooManyRequests ? shortWaits : shortWaits + 1, policy.Interval);
+        var quickRetries = retry.QuickRetries ?? 0;
+        var wait = QuickRetryDelay(outcome.Result.Status == TooManyRequests ? quickRetries : quickRetries + 1, policy.Interval);
         var result = ResultWithLongestDelay(outcome);
         var requested = RequestedDelay(result);
         return retry with
         {
-            ShortWaits = shortWaits + 1,
+            QuickRetries = quickRetries + 1,
             Wait = BackoffAfter(result, TimeSpan.Zero, requested > wait ? requested : wait, now),
         };
     }
 
-    private static bool GetsShortRetry(
+    private static bool GetsQuickRetry(
         DeliveryPolicy policy, SubscriptionState state, PostResult result, bool isRefused, DateTimeOffset now) =>
         MayBeBusy(policy, state, result, now)
-        && (result.Status == TooManyRequests || (!isRefused && (state.Retry?.ShortWaits ?? 0) < MaxShortWaits));
+        && (result.Status == TooManyRequests || (!isRefused && (state.Retry?.QuickRetries ?? 0) < MaxQuickRetries));
 
     /// <summary>The failed attempt's result, or its probe's if that has a longer <c>Retry-After</c>.</summary>
     private static PostResult ResultWithLongestDelay(RecordOutcome outcome) =>
@@ -168,7 +168,7 @@ internal static class RetryRules
     }
 
     /// <summary>Exponential backoff from one second, capped at the interval.</summary>
-    private static TimeSpan ShortWait(int doublings, TimeSpan interval)
+    private static TimeSpan QuickRetryDelay(int doublings, TimeSpan interval)
     {
         var wait = TimeSpan.FromSeconds(Math.Pow(2, Math.Min(doublings, 20)));
         return wait < interval ? wait : interval;
@@ -185,7 +185,7 @@ public sealed record Retry(int Number, Backoff Wait)
     /// <summary>The time of the first 429 since the last delivery; null if there was none.</summary>
     public DateTimeOffset? RateLimitedSince { get; init; }
 
-    /// <summary>The number of consecutive short retries; null if there were none.</summary>
+    /// <summary>The number of consecutive quick retries; null if there were none.</summary>
     [JsonPropertyName("rate_limits")]
-    public int? ShortWaits { get; init; }
+    public int? QuickRetries { get; init; }
 }

@@ -8,12 +8,12 @@ namespace Webhook.Domain;
 public sealed record Throttle
 {
     /// <summary>
-    /// No throttling. The first non-2xx response gets a short retry and does not count towards the retry limit.
+    /// No throttling. The first non-2xx response gets a quick retry and does not count towards the retry limit.
     /// </summary>
     public static readonly Throttle None = new();
 
     /// <summary>
-    /// How many error responses skip the short retry once a short retry has failed, which shows that the endpoint is not just
+    /// How many error responses skip the quick retry once a quick retry has failed, which shows that the endpoint is not just
     /// busy.
     /// </summary>
     private const int ImmediateFailures = 10;
@@ -28,7 +28,7 @@ public sealed record Throttle
     /// <summary>The pause in progress; null if there is none.</summary>
     public Backoff? CurrentPause { get; private init; }
 
-    /// <summary>Whether the next error response counts towards the retry limit without a short retry first.</summary>
+    /// <summary>Whether the next error response counts towards the retry limit without a quick retry first.</summary>
     public bool CountsImmediately => Pause == TimeSpan.Zero && ImmediateFailuresLeft > 0;
 
     /// <summary>Positions of events that failed as probes. Other events are preferred for the next probe.</summary>
@@ -36,11 +36,11 @@ public sealed record Throttle
 
     private int ImmediateFailuresLeft { get; init; }
 
-    /// <summary>Doubles the pause if the delivery followed a short retry, and otherwise shrinks it by a tenth.</summary>
+    /// <summary>Doubles the pause if the delivery followed a quick retry, and otherwise shrinks it by a tenth.</summary>
     /// <param name="retry">The retry that the delivery ended; null if there was none.</param>
     public Throttle AfterDelivery(Retry? retry)
     {
-        if (retry is { ShortWaits: > 0 })
+        if (retry is { QuickRetries: > 0 })
         {
             var longer = Pause * 2;
             return this with
@@ -56,7 +56,7 @@ public sealed record Throttle
     /// <summary>Updates the throttle after a refusal or failure that counts towards the retry limit.</summary>
     /// <param name="retry">The retry that preceded the attempt; null if there was none.</param>
     public Throttle AfterFailure(Retry? retry) =>
-        retry is { ShortWaits: 1 } ? this with { ImmediateFailuresLeft = ImmediateFailures }
+        retry is { QuickRetries: 1 } ? this with { ImmediateFailuresLeft = ImmediateFailures }
         : ImmediateFailuresLeft > 0 ? this with { ImmediateFailuresLeft = ImmediateFailuresLeft - 1 }
         : this;
 

@@ -11,7 +11,7 @@ namespace Webhook.Tests.Domain;
 public class TimelineTests
 {
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan ShortWaits = TimeSpan.FromSeconds(2 + 4);
+    private static readonly TimeSpan QuickRetryDelays = TimeSpan.FromSeconds(2 + 4);
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
@@ -40,7 +40,7 @@ public class TimelineTests
         Assert.InRange(subscription.Posts.Count, posts - 3, posts + 3);
         Assert.All(
             subscription.Posts.Where(p => !IsBad(p.EventId)).GroupBy(p => p.EventId),
-            sent => Assert.InRange(sent.Max(p => p.StartedAt!.Value) - sent.First().Attempt.Event.AcceptedAt, TimeSpan.Zero, TimeSpan.FromMinutes(5) + ShortWaits));
+            sent => Assert.InRange(sent.Max(p => p.StartedAt!.Value) - sent.First().Attempt.Event.AcceptedAt, TimeSpan.Zero, TimeSpan.FromMinutes(5) + QuickRetryDelays));
     }
 
     [Fact]

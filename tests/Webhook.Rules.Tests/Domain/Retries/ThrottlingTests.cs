@@ -90,7 +90,7 @@ public class ThrottlingTests
     }
 
     [Fact]
-    public void A_refused_short_retry_defers_the_event_and_later_refusals_count_immediately()
+    public void A_refused_quick_retry_defers_the_event_and_later_refusals_count_immediately()
     {
         var subscription = Delivered("a");
         subscription.Endpoint = _ => End.Refused;
@@ -126,7 +126,7 @@ public class ThrottlingTests
     }
 
     [Fact]
-    public void After_short_retries_the_interval_is_measured_from_the_first_failure()
+    public void After_quick_retries_the_interval_is_measured_from_the_first_failure()
     {
         var subscription = Delivered("a");
         subscription.Endpoint = _ => End.Unreached;

@@ -101,7 +101,7 @@ public class OutageHistoryTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Short_retries_a_deferral_and_a_failed_transformation_leave_nothing_behind(int failures)
+    public void Quick_retries_a_deferral_and_a_failed_transformation_leave_nothing_behind(int failures)
     {
         foreach (var response in new[] { End.Broken, End.Busy(null), End.Refused, End.TransformationFailed })
         {

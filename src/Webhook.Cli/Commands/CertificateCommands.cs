@@ -45,14 +45,14 @@ internal static class CertificateCommands
     {
         if (names.FirstOrDefault(n =>
                 n.Length == 0
-                || n == DevelopmentCertificates.Name
+                || n == CertificateAuthority.Name
                 || !n.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
             ) is
             { } invalid)
         {
             Console.Error.WriteLine(
                 $"name: '{invalid}' is invalid. Use letters, digits, '.', '_' or '-'. "
-                + $"The name {DevelopmentCertificates.Name} is reserved.");
+                + $"The name {CertificateAuthority.Name} is reserved.");
             return 1;
         }
 
@@ -66,7 +66,7 @@ internal static class CertificateCommands
                 return 1;
             }
 
-            var existing = names.Where(name => File.Exists(DevelopmentCertificates.PathOf(folder, name))).ToList();
+            var existing = names.Where(name => File.Exists(CertificateAuthority.PathOf(folder, name))).ToList();
             var kept = existing.FindAll(IsForSecrets);
             if (existing.Except(kept).ToList() is { Count: > 0 } replaced)
             {
@@ -76,10 +76,10 @@ internal static class CertificateCommands
                     + "will be lost.");
             }
 
-            using var authority = DevelopmentCertificates.Open(folder, password);
+            using var authority = CertificateAuthority.Open(folder, password);
             foreach (var name in names)
             {
-                Console.WriteLine(kept.Contains(name) ? DevelopmentCertificates.PathOf(folder, name) : authority.Issue(name));
+                Console.WriteLine(kept.Contains(name) ? CertificateAuthority.PathOf(folder, name) : authority.Issue(name));
             }
 
             Console.WriteLine(authority.CertificatePath);
@@ -94,7 +94,7 @@ internal static class CertificateCommands
             {
                 Console.Error.WriteLine(
                     $"Warning: The new certificates expire with their CA on {authority.ExpiresAt:yyyy-MM-dd}, instead of after a "
-                    + $"year. {DevelopmentCertificates.ReplacementSteps}");
+                    + $"year. {CertificateAuthority.ReplacementSteps}");
             }
 
             return 0;
@@ -116,7 +116,7 @@ internal static class CertificateCommands
 
     /// <summary>A node's folder looks like this. A new CA would replace the CA that the rest of the cluster trusts.</summary>
     public static bool HasCertificatesWithoutCa(string folder) =>
-        File.Exists(Path.Combine(folder, $"{DevelopmentCertificates.Name}.pem"))
-        && !File.Exists(DevelopmentCertificates.PathOf(folder, DevelopmentCertificates.Name))
+        File.Exists(Path.Combine(folder, $"{CertificateAuthority.Name}.pem"))
+        && !File.Exists(CertificateAuthority.PathOf(folder, CertificateAuthority.Name))
         && Directory.EnumerateFiles(folder, "*.pfx").Any();
 }

@@ -24,7 +24,7 @@ internal sealed class ClusterCreation(string folder, string privateFolder, Persi
     private readonly DatabaseEngine _engine = DatabaseEngine.Get(persistence.Provider);
     private readonly string _connectionString = ConnectionStrings.Resolve(persistence);
 
-    public int KeyBits { get; init; } = DevelopmentCertificates.DefaultKeyBits;
+    public int KeyBits { get; init; } = CertificateAuthority.DefaultKeyBits;
 
     private string Location => _engine.DescribeLocation(_connectionString);
 
@@ -108,8 +108,8 @@ internal sealed class ClusterCreation(string folder, string privateFolder, Persi
     private void CreateCertificates()
     {
         DurableFiles.CreateFolder(privateFolder, ownerOnly: true);
-        using var authority = DevelopmentCertificates.Open(privateFolder, keyBits: KeyBits);
-        foreach (var name in Certificates.Where(name => !File.Exists(DevelopmentCertificates.PathOf(privateFolder, name))))
+        using var authority = CertificateAuthority.Open(privateFolder, keyBits: KeyBits);
+        foreach (var name in Certificates.Where(name => !File.Exists(CertificateAuthority.PathOf(privateFolder, name))))
         {
             authority.Issue(name);
         }
@@ -135,7 +135,7 @@ internal sealed class ClusterCreation(string folder, string privateFolder, Persi
 
     private SecretsOptions FindSecrets()
     {
-        var path = DevelopmentCertificates.PathOf(privateFolder, "secrets");
+        var path = CertificateAuthority.PathOf(privateFolder, "secrets");
         return new SecretsOptions { CertificatePath = File.Exists(path) ? path : null };
     }
 

@@ -10,7 +10,7 @@ namespace Webhook.Cli;
 /// A CA stored in a folder. Its private key is kept next to the certificates that it issues, so the folder must not be copied to
 /// nodes. Equivalent certificates from any other CA work too.
 /// </summary>
-internal sealed class DevelopmentCertificates : IDisposable
+internal sealed class CertificateAuthority : IDisposable
 {
     /// <summary>The base name of the CA's own files.</summary>
     public const string Name = "authority";
@@ -35,7 +35,7 @@ internal sealed class DevelopmentCertificates : IDisposable
     private readonly int _keyBits;
     private readonly X509Certificate2 _certificate;
 
-    private DevelopmentCertificates(string folder, string? password, int keyBits, X509Certificate2 certificate)
+    private CertificateAuthority(string folder, string? password, int keyBits, X509Certificate2 certificate)
     {
         _keyBits = keyBits;
         _folder = folder;
@@ -55,13 +55,13 @@ internal sealed class DevelopmentCertificates : IDisposable
     /// <summary>Opens the CA in <paramref name="folder"/>, creating it if necessary.</summary>
     /// <exception cref="IOException">The folder is not accessible.</exception>
     /// <exception cref="CryptographicException">The password does not match the existing CA.</exception>
-    public static DevelopmentCertificates Open(string folder, string? password = null, int keyBits = DefaultKeyBits)
+    public static CertificateAuthority Open(string folder, string? password = null, int keyBits = DefaultKeyBits)
     {
         DurableFiles.CreateFolder(folder);
         var key = PathOf(folder, Name);
         if (File.Exists(key))
         {
-            return new DevelopmentCertificates(
+            return new CertificateAuthority(
                 folder, password, keyBits, X509CertificateLoader.LoadPkcs12FromFile(key, password));
         }
 
@@ -70,7 +70,7 @@ internal sealed class DevelopmentCertificates : IDisposable
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
         var now = DateTimeOffset.UtcNow;
-        var authority = new DevelopmentCertificates(
+        var authority = new CertificateAuthority(
             folder, password, keyBits, request.CreateSelfSigned(now.AddHours(-1), now.AddYears(AuthorityYears)));
         // Older versions ended this file without a line break. Appending to such a file needs one, or neither CA is readable.
         var pem = $"\n{authority._certificate.ExportCertificatePem()}\n";

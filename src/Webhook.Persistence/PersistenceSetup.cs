@@ -10,6 +10,12 @@ namespace Webhook.Persistence;
 /// <summary>Configures the journal and the snapshot store.</summary>
 public static class PersistenceSetup
 {
+    /// <summary>
+    /// A shard restarts if its write times out, and a rewrite of the SQLite file can block writes for longer than the default of
+    /// 5 s. This equals the journal's <c>call-timeout</c>. Servers keep the default, because failover times depend on it.
+    /// </summary>
+    private const string EmbeddedShardingSettings = "akka.cluster.sharding.updating-state-timeout = 20s";
+
     public static AkkaConfigurationBuilder WithPersistence(this AkkaConfigurationBuilder builder, Database database) =>
         builder
             // Passed as a Setup because the options contain the connection string, and HOCON may be logged.
@@ -29,6 +35,7 @@ public static class PersistenceSetup
               journal.sql { {{plugin}}{{ClassSetting(engine.Plugins.Journal)}} }
               snapshot-store.sql { {{plugin}}{{ClassSetting(engine.Plugins.SnapshotStore)}} }
             }
+            {{(engine.IsEmbedded ? EmbeddedShardingSettings : "")}}
             """);
     }
 

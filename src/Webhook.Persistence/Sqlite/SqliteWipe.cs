@@ -9,7 +9,9 @@ namespace Webhook.Persistence.Sqlite;
 /// </summary>
 /// <param name="writes">The file's write queue.</param>
 /// <param name="log">Gets a warning when the file has grown too large.</param>
-/// <param name="maxMebibytes">The largest file to vacuum. The default takes about a second.</param>
+/// <param name="maxMebibytes">
+/// The largest file to vacuum. A vacuum writes three times the file's size, which can take ten seconds at the default limit.
+/// </param>
 internal sealed class SqliteWipe(SqliteWriteQueue writes, Func<ILogger> log, long maxMebibytes = 256)
 {
     /// <summary>The pause lasts this many times as long as the preceding wipe.</summary>

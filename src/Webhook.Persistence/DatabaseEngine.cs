@@ -43,9 +43,6 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
 
     public virtual string LongTextType => "text";
 
-    /// <summary>Appended to an expression on an <see cref="IdType"/> column to give it the database's collation.</summary>
-    public virtual string CollateDefault => "";
-
     /// <summary>Appended to <c>CREATE TABLE</c>.</summary>
     internal virtual string TableOptions => "";
 
@@ -128,6 +125,12 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     public virtual string OnConflictUpdate(string table, string key, IEnumerable<string> columns, string? condition = null) =>
         $"ON CONFLICT ({key}) DO UPDATE SET {string.Join(", ", columns.Select(c => $"{c} = {Inserted(c)}"))}"
             + (condition is null ? "" : $" WHERE {condition}");
+
+    /// <summary>
+    /// Wraps an expression on an <see cref="IdType"/> column, so that a comparison with another column uses that column's
+    /// collation, and therefore its index.
+    /// </summary>
+    public virtual string WithoutIdCollation(string expression) => expression;
 
     /// <summary>Refers to the new row's value within <see cref="OnConflictUpdate"/>.</summary>
     public virtual string Inserted(string column) => $"excluded.{column}";

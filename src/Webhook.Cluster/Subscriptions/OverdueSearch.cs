@@ -1,10 +1,10 @@
 using LinqToDB.Data;
 using LinqToDB.Mapping;
-using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Persistence;
+using Webhook.Persistence.Journal;
 
 namespace Webhook.Cluster.Subscriptions;
 
@@ -44,17 +44,14 @@ internal sealed class OverdueSearch(SubscriptionListTable table, Database databa
 
     private string Query(int limit)
     {
-        var persistenceId = $"CONCAT('{SubscriptionActor.PersistenceIdOf("")}', id)";
-        // Override the list's "C" collation, which would prevent the use of the journal's index (default collation).
-        var collation = database.Engine.CollateDefault;
-        return $"""
-            SELECT s.id, s.phase, s.undelivered, s.due_at, s.updated_at,
-              (SELECT j.created FROM journal j WHERE j.persistence_id = s.persistence_id AND j.sequence_number > s.sequence_number
-               ORDER BY j.sequence_number DESC LIMIT 1) AS unlisted_record_at
-            FROM (SELECT id, phase, undelivered, due_at, updated_at, sequence_number, {persistenceId}{collation} AS persistence_id
+        var unlistedRecordAt = LastRecordSql.Select(
+            database.Engine, "CASE WHEN j.sequence_number > s.sequence_number THEN j.created END", "s.id");
+        return JournalRecord.ByKey($"""
+            SELECT s.id, s.phase, s.undelivered, s.due_at, s.updated_at, {unlistedRecordAt} AS unlisted_record_at
+            FROM (SELECT id, phase, undelivered, due_at, updated_at, sequence_number
                   FROM {SubscriptionListTable.Name} WHERE id > @after ORDER BY id LIMIT {limit}) s
             ORDER BY s.id
-            """;
+            """);
     }
 
     private sealed class Row

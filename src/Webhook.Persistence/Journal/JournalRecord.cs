@@ -45,4 +45,7 @@ public sealed class JournalRecord
     /// </summary>
     public static IQueryable<JournalRecord> ByKey(DataConnection connection) =>
         connection.GetTable<JournalRecord>().TagQuery(IndexPlans.Tag);
+
+    /// <summary>Makes a raw SQL statement walk the key, whatever the database's statistics say.</summary>
+    public static string ByKey(string statement) => $"/* {IndexPlans.Tag} */ {statement}";
 }

@@ -47,8 +47,6 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
 
     public override string TimeType => "timestamp with time zone";
 
-    public override string CollateDefault => " COLLATE \"default\"";
-
     internal override (Type Journal, Type SnapshotStore) Plugins => (typeof(PostgreSqlJournal), typeof(PostgreSqlSnapshotStore));
 
     internal override int MaxConcurrentRecoveries => RecoveryPrefetcher.ConcurrencyLimit;
@@ -70,6 +68,9 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
           JOIN pg_attribute a ON a.attrelid = t.oid AND a.attnum = ANY (i.indkey)
         WHERE i.indisunique AND i.indisvalid AND t.relnamespace <> 'pg_catalog'::regnamespace AND pg_table_is_visible(t.oid)
         """;
+
+    // Outside a subquery, COLLATE would override the other column's collation too.
+    public override string WithoutIdCollation(string expression) => $"(SELECT {expression} COLLATE \"default\")";
 
     public override string? Validate(string connectionString) =>
         new NpgsqlConnectionStringBuilder(connectionString).Host is null

@@ -2,6 +2,9 @@ using System.Net;
 using System.Text;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Harness.Databases;
 using Webhook.Messages;
@@ -46,15 +49,21 @@ public sealed class JournalReadsTests(SharedPostgres postgres, ITestOutputHelper
             await SendToUnknownAsync(node, "nobody");
             await Task.WhenAll(Busy.Select(id => node.SendAsync(id, "new")));
         });
+        await new SubscriptionListTable(database).UpsertAsync(
+            [.. Busy.Select(id => new SubscriptionListRow(id, "example.com", nameof(Phase.Paused), 0, 0, null, 1, 1))]);
+        await counter.FlushAsync();
+        var overdue = node.Services.GetRequiredService<OverdueSearch>();
+        var searching = await counter.CountAsync(() => overdue.PageAsync("", 100, DateTimeOffset.UtcNow, CancellationToken.None));
         var sweeping = await counter.CountAsync(() => LaterSweep.RunAsync(node, TimeSpan.FromDays(4)));
         var summaries = 0L;
         var scanning = await counter.CountAsync(async () => summaries = await database.ReadAsync(
             connection => connection.ExecuteAsync<long>("SELECT COUNT(*) FROM journal WHERE manifest = 'es1'")));
 
-        output.WriteLine($"Rows read: accepting {accepting}, sweeping {sweeping}, a scan {scanning}");
+        output.WriteLine($"Rows read: accepting {accepting}, searching {searching}, sweeping {sweeping}, a scan {scanning}");
         Assert.Equal(Busy.Length, summaries);
         Assert.InRange(scanning, RecordsOfEach, long.MaxValue);
         Assert.InRange(accepting, 1, RecordsOfEach / 10);
+        Assert.InRange(searching, 1, RecordsOfEach / 10);
         Assert.InRange(sweeping, 1, (RecordsOfEach / 5) + (4 * ids));
     }
 

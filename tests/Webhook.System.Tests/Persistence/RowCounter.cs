@@ -26,13 +26,12 @@ internal sealed class RowCounter(Database database)
 
         var before = await ReadAsync();
         await work();
-        if (database.Provider == DatabaseProvider.PostgreSql)
-        {
-            await EndPooledSessionsAsync();
-        }
-
+        await FlushAsync();
         return await ReadAsync() - before;
     }
+
+    /// <summary>Keeps earlier reads out of the next count. On PostgreSQL, this also discards cached plans.</summary>
+    public Task FlushAsync() => database.Provider == DatabaseProvider.PostgreSql ? EndPooledSessionsAsync() : Task.CompletedTask;
 
     private string ConnectionString => database.Options.ConnectionOptions.ConnectionString!;
 
@@ -40,8 +39,7 @@ internal sealed class RowCounter(Database database)
     {
         DatabaseProvider.Sqlite => Task.FromResult(Interlocked.Read(ref _sqliteRows)),
         DatabaseProvider.PostgreSql => database.ReadAsync(connection => connection.ExecuteAsync<long>("""
-            SELECT (seq_tup_read + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes WHERE relname = 'journal'))::bigint
-            FROM pg_stat_user_tables WHERE relname = 'journal'
+            SELECT (sum(seq_tup_read) + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes))::bigint FROM pg_stat_user_tables
             """)),
         _ => database.ReadAsync(async connection => (await connection.QueryToListAsync(
             row => long.Parse(row.GetString(1), CultureInfo.InvariantCulture), "SHOW GLOBAL STATUS LIKE 'Handler_read%'")).Sum()),

@@ -33,6 +33,8 @@ public sealed class OverdueSearchTests : IDisposable
             Row("overdue-deferral", Phase.Idle, 1, now.AddMinutes(-2)),
             Row("queued", Phase.Idle, 3),
             Row("stale", Phase.Idle, 0),
+            // MariaDB can cache a subquery's result under a case-insensitive key.
+            Row("STALE", Phase.Idle, 0),
             Row("busy", Phase.Idle, 0),
             Row("empty", Phase.Idle, 0),
             Row("just-due", Phase.Waiting, 1, now.AddSeconds(-10)),

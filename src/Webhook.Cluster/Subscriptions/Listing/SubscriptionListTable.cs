@@ -1,6 +1,5 @@
 using LinqToDB.Data;
 using LinqToDB.Mapping;
-using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Persistence;
 
@@ -85,11 +84,11 @@ public sealed class SubscriptionListTable(Database database)
     /// <summary>Builds the upsert's conflict clause.</summary>
     private static string UpdateFor(DatabaseEngine engine)
     {
+        var lastRecord = LastRecordSql.Select(engine, "j.sequence_number", $"{Name}.id");
         var isReplaced =
             $"({Name}.generation, {Name}.sequence_number) "
                 + $"<= ({engine.Inserted("generation")}, {engine.Inserted("sequence_number")}) "
-                + $"OR {Name}.sequence_number > (SELECT MAX(j.sequence_number) FROM journal j "
-                + $"WHERE j.persistence_id = CONCAT('{SubscriptionActor.PersistenceIdOf("")}', {Name}.id))";
+                + $"OR {Name}.sequence_number > {lastRecord}";
         return engine.OnConflictUpdate(Name, "id", Columns.Skip(1).Select(c => c.Name), isReplaced);
     }
 

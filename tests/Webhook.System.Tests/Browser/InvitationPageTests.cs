@@ -32,6 +32,7 @@ public sealed class InvitationPageTests(DashboardCluster cluster, Chromium chrom
         await phone.By(AriaRole.Button, "Create webhook").ClickAsync();
         await Expect(phone.Labelled("Callback URL")).ToHaveAttributeAsync("aria-invalid", "true");
         await phone.AssertAccessibleAsync();
+        await phone.AssertNoLoginAsync();
         await phone.AssertNoSidewaysScrollAsync();
 
         await phone.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));

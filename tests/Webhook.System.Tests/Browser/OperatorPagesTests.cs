@@ -88,6 +88,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("id is missing or empty");
         await Window.Labelled("ID").FillAsync("made-1");
         await Window.AssertAccessibleAsync();
+        await Window.AssertNoLoginAsync();
         await Window.By(AriaRole.Button, "Create").ClickAsync();
         await Window.SaysAsync("Ready for the first event");
         await Customers.SendAsync("made-1", "lesson-1");

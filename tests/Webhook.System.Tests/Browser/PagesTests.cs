@@ -33,6 +33,7 @@ public sealed class PagesTests(DashboardCluster cluster, Chromium chromium) : IC
         foreach (var (name, path) in Pages)
         {
             await window.GoAsync(path);
+            await window.AssertNoLoginAsync();
             await window.AssertAccessibleAsync();
             await window.ShootAsync($"{name}-{theme}-{BrowserWindow.Desk}");
             await window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 900);

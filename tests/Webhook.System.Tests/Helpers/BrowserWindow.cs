@@ -116,6 +116,10 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <summary>Fails when the browser complained of anything so far.</summary>
     public void AssertQuiet() => Assert.True(_faults.IsEmpty, string.Join('\n', _faults));
 
+    /// <summary>Fails if the page has a password input, in which a browser would offer the saved API key.</summary>
+    public Task AssertNoLoginAsync() =>
+        Assertions.Expect(Page.Locator("input[type=password], [autocomplete$=password]")).ToHaveCountAsync(0);
+
     /// <summary>Fails when the page stays wider than the window, to which it may have to fit itself first.</summary>
     public Task AssertNoSidewaysScrollAsync(int seconds = 5) => Eventually.TrueAsync(
         () => Page.EvaluateAsync<bool>("document.documentElement.scrollWidth <= document.documentElement.clientWidth"),

@@ -78,11 +78,12 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Customers.UntilAsync("events-2", v => v.GetProperty("delivered").GetInt64() == 5, "both are delivered again");
 
         await Window.OpenDialogAsync("Replay time range …");
-        await Window.SaysAsync("3 events in this range");
+        await Window.SaysAsync("3 events in this range (until now)");
         await Window.AssertAccessibleAsync();
         await Window.Labelled("From").FillAsync("2001-01-01T00:00");
         await Window.Labelled("To (optional)").FillAsync("2001-01-02T00:00");
         await Window.SaysAsync("No events to replay");
+        await Expect(Window.Page.GetByText("until now")).ToHaveCountAsync(0);
         await Window.Labelled("To (optional)").FillAsync("");
         await Window.By(AriaRole.Button, "Replay 3 events").ClickAsync();
         await Window.SaysAsync("3 events queued for replay");

@@ -13,7 +13,7 @@ internal sealed class OperationRunner(
     SubscriptionClient client, IAuthorizationService authorizer, AuditWriter audit, ILoggerFactory logs)
 {
     public static readonly CommandRejected NotAllowed = new(
-        CommandError.Conflict, null, "Your session has expired or lacks permission. Sign in again.");
+        CommandError.Conflict, null, "Your session has ended or lacks permission. Sign in again.");
 
     public static readonly CommandRejected NotVisible = new(
         CommandError.NotFound, null, "Your link is not valid for this subscription. Request a new link.");

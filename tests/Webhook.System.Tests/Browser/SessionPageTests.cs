@@ -118,7 +118,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
             revoked.EnsureSuccessStatusCode();
         }
 
-        await Window.SaysAsync("Your session has expired");
+        await Window.SaysAsync("Your session has ended");
         await Window.AssertAccessibleAsync();
         await Window.Page.GotoAsync(link);
         await Window.By(AriaRole.Button, "Open portal").ClickAsync();
@@ -126,7 +126,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
 
         // The expired tab continues once a new link has been opened in another tab.
         await Window.Page.GotoAsync("/subscriptions/moved-1");
-        await Window.SaysAsync("Your session has expired");
+        await Window.SaysAsync("Your session has ended");
         var tab = await NewTabAsync();
         await tab.GotoAsync(await Customers.LinkAsync("moved-1"));
         await OpenAsync(tab, "moved-1");

@@ -42,7 +42,7 @@ internal static class CustomerLinkEndpoints
     /// <summary>Renders the landing page of portal links.</summary>
     /// <param name="status">The HTTP status code.</param>
     /// <param name="error">Why the link was rejected; null if no token has been submitted yet.</param>
-    /// <param name="from">The page to return to after an expired session.</param>
+    /// <param name="from">The page to return to after a session has ended.</param>
     public static RazorComponentResult<LinkPage> Page(int status, string? error, string? from = null) =>
         new(
             new Dictionary<string, object?>

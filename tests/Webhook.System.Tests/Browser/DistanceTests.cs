@@ -150,6 +150,30 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
     }
 
     [Fact]
+    public async Task Enter_saves_a_filter_or_says_why_not()
+    {
+        await Customers.CreateAsync("distant-8", Endpoint.UrlOf("well"));
+        await OpenAsync("distant-8");
+        await Window.OpenDialogAsync("Edit filter");
+        await Window.SaysAsync("no recent events");
+        await Window.Labelled("Lessons with a minimum score").CheckAsync();
+        await Window.Labelled("Minimum score (%)").FillAsync("755");
+        await PressAsync("Enter");
+        await Window.SaysAsync("Not saved");
+        await Window.ShootAsync("filter-not-saved", isWhole: false);
+
+        await Link.StallAsync(async () =>
+        {
+            await PressAsync("Backspace");
+            await PressAsync("Enter");
+        });
+
+        await Expect(Dialogs).ToHaveCountAsync(0);
+        var view = await Customers.ViewAsync("distant-8");
+        Assert.Contains("`75`", view.GetProperty("filter").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Tab_stays_in_a_dialog_and_a_late_error_leaves_the_focus_with_the_typist()
     {
         await Customers.CreateAsync("distant-4", Endpoint.UrlOf("well"));

@@ -94,7 +94,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Customers.SendAsync("made-1", "lesson-1");
 
         await ChooseAsync("Customer portal link …");
-        await Window.By(AriaRole.Button, "Create link").ClickAsync();
+        await Window.Labelled("Expires in (days)").PressAsync("Enter");
         await Expect(Window.By(AriaRole.Region, "New link")).ToContainTextAsync("/link#");
         await Window.AssertAccessibleAsync();
         await Window.LeaveDialogAsync("Close");

@@ -32,7 +32,7 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.SaysAsync("No subscription has this id");
         await Window.Labelled("Subscription ID").FillAsync(" learners-1 ");
         await SearchAsync(ines.Email!);
-        await Window.SaysAsync("Searched learners-1 for");
+        await Window.SaysAsync($"Searched learners-1 for {ines.Email}, with no start date.");
         await Expect(Window.Page.Locator(".learner-events .phase")).ToHaveCountAsync(2);
         await Window.ShootAsync("learners-one-subscription");
         await Window.Labelled("Subscription ID").ClearAsync();

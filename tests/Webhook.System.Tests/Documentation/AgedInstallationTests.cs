@@ -191,7 +191,7 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
             $"""
             export Webhook__Persistence__Provider={target.Provider}
             export Webhook__Persistence__ConnectionString='{target.ConnectionString}'
-            {Block("databases.md", "env -C /etc/webhook webhook database copy")}
+            {Block("databases.md", "env -C /etc/webhook /opt/webhook/webhook database copy")}
             """);
         Assert.Matches(@"Secrets decrypted +10\n(?s:.*)The copy is complete", output);
     }

@@ -17,7 +17,7 @@ public sealed class MoveFromSqliteTests
     {
         using var shell = new OperatorShell();
         var file = Path.Combine(shell.DataFolder, "webhook.db");
-        var command = OperatorShell.Block("databases.md", "env -C /etc/webhook webhook database copy");
+        var command = OperatorShell.Block("databases.md", "env -C /etc/webhook /opt/webhook/webhook database copy");
         var target = await new SharedPostgres().NewDatabaseAsync();
         (shell.Variables["Webhook__Persistence__Provider"], shell.Variables["Webhook__Persistence__ConnectionString"]) = target;
         await using var endpoint = await ScriptedEndpoint.StartAsync();

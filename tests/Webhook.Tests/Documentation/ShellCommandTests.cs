@@ -18,6 +18,14 @@ public sealed partial class ShellCommandTests
         Assert.Empty(problems);
     }
 
+    /// <summary>RHEL's sudo does not search <c>/usr/local/bin</c>.</summary>
+    [Fact]
+    public void Commands_under_sudo_name_the_full_path_of_the_program()
+    {
+        var texts = Manual.Pages.Select(page => page.Text).Append(Repository.Read("packaging", "install"));
+        Assert.Empty(texts.SelectMany(text => SudoWithoutPath().Matches(text)).Select(match => match.Value));
+    }
+
     [Theory]
     [InlineData("./test   # the quick tests", true)]
     [InlineData("# It's a comment, isn't it?", true)]
@@ -37,6 +45,9 @@ public sealed partial class ShellCommandTests
 
     [GeneratedRegex("'[^']*'|\"[^\"]*\"")]
     private static partial Regex Quoted();
+
+    [GeneratedRegex(@"sudo[ }](-u \w+ )?(env -C \S+ )?webhook .*")]
+    private static partial Regex SudoWithoutPath();
 
     /// <summary>Interactive zsh passes a comment on as arguments, and fails on a pattern that matches no file.</summary>
     [GeneratedRegex(@"(^|\s)#|https?://\S*[?\[]|\b(sed -i|date (-u )?(-d|--)|base64 -w|readlink -f|stat -c|grep -\w*P|sha256sum|mkdir --)")]

@@ -4,6 +4,7 @@ using static Microsoft.Playwright.Assertions;
 namespace Webhook.Tests.Browser;
 
 [Collection(nameof(Browsers))]
+[Trait("Category", "Gate")]
 public sealed class SecretFieldTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     private const string Mask = "-webkit-text-security";

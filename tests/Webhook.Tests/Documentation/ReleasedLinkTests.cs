@@ -19,7 +19,6 @@ public sealed class ReleasedLinkTests
     [InlineData("recovery.md", "If an id has a new owner")]
     [InlineData("troubleshooting.md", "A learner's result is missing")]
     [InlineData("production.md", "Go live")]
-    [InlineData("security.md", "Remoting")]
     [InlineData("production.md", "Use a database that already has data")]
     [InlineData("security.md", "Remoting")]
     public void A_heading_that_a_message_quotes_exists(string page, string heading) =>

@@ -2,27 +2,40 @@ using Webhook.Chaos.Endpoints;
 
 namespace Webhook.Chaos.Report;
 
-/// <summary>Checks that one node at a time POSTs a subscription's events, whichever fault might explain the duplicates.</summary>
+/// <summary>
+/// Checks that one node at a time POSTs a subscription's events, whichever fault might explain the duplicates. A hand-off changes
+/// the sending node once, but with two owners it keeps changing.
+/// </summary>
 internal static class Ownership
 {
-    /// <summary>Two nodes can both POST in the second of a hand-off, but not in this many consecutive seconds.</summary>
-    private const int OverlapSeconds = 3;
+    /// <summary>Two owners cause this many changes with three requests each.</summary>
+    private const int MinChanges = 5;
+
+    /// <summary>Requests can interleave during a hand-off, so the changes must occur in this many distinct seconds.</summary>
+    private const int MinSeconds = 3;
+
+    /// <summary>Covers three retries, so that a subscription that only retries is checked too.</summary>
+    private static readonly TimeSpan Window = TimeSpan.FromSeconds(20);
 
     /// <summary>Describes each subscription's first overlap.</summary>
-    public static IEnumerable<string> FindOverlaps(IEnumerable<Arrival> arrivals)
+    public static IEnumerable<string> FindOverlaps(IEnumerable<Arrival> arrivals) =>
+        arrivals.GroupBy(a => a.Subscription).Select(FindOverlap).OfType<string>();
+
+    private static string? FindOverlap(IGrouping<string, Arrival> requests)
     {
-        foreach (var requests in arrivals.GroupBy(a => a.Subscription))
+        // The time of sending counts, because a cut or a frozen node can delay a request.
+        var ordered = requests.OrderBy(a => a.SentAt).ThenBy(a => a.At).ToList();
+        var changes = ordered.Where((request, i) => i > 0 && request.Caller != ordered[i - 1].Caller).ToList();
+        foreach (var (index, first) in changes.Index())
         {
-            // The time of sending counts, because a cut or a frozen node can delay a request.
-            var nodesBySecond = requests.OrderBy(a => a.SentAt).ToLookup(a => a.SentAt, a => a.Caller);
-            var overlap = nodesBySecond.FirstOrDefault(second => OverlapStartsAt(second.Key, nodesBySecond));
-            if (overlap is not null)
+            var near = changes.Skip(index).TakeWhile(a => a.SentAt - first.SentAt <= Window).ToList();
+            if (near.Count >= MinChanges && near.DistinctBy(a => a.SentAt).Count() >= MinSeconds)
             {
-                yield return $"{requests.Key} ({string.Join(" and ", overlap.Distinct())}, from {overlap.Key:u})";
+                var nodes = string.Join(" and ", near.Select(a => a.Caller).Distinct());
+                return $"{requests.Key} ({nodes}, from {first.SentAt:u})";
             }
         }
-    }
 
-    private static bool OverlapStartsAt(DateTimeOffset start, ILookup<DateTimeOffset, string> nodesBySecond) =>
-        Enumerable.Range(0, OverlapSeconds).All(offset => nodesBySecond[start.AddSeconds(offset)].Distinct().Count() > 1);
+        return null;
+    }
 }

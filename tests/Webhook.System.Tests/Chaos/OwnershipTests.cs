@@ -26,6 +26,33 @@ public sealed class OwnershipTests
     [Fact]
     public void Unplanned_exit_does_not_excuse_two_owners() => AssertTwoOwners(BothNodesPost().ExitsUnplanned(30, First));
 
+    [Theory]
+    [InlineData(1.5)]
+    [InlineData(5)]
+    public void Two_owners_are_noticed_if_requests_are_seconds_apart(double interval)
+    {
+        var run = new EvidenceBuilder();
+        for (var i = 0; i < 3; i++)
+        {
+            run.Arrives(20 + (i * interval), Healthy, 0, status: 500).From(First);
+            run.Arrives(21 + (i * interval), Healthy, 0, status: 500).From(Second);
+        }
+
+        AssertTwoOwners(run);
+    }
+
+    [Fact]
+    public void Shard_that_moves_back_and_forth_with_each_restart_has_one_owner()
+    {
+        var run = new EvidenceBuilder();
+        for (var second = 0; second < 60; second++)
+        {
+            run.Arrives(second, Healthy, second).From(second % 16 < 8 ? First : Second);
+        }
+
+        Assert.Empty(run.Findings.TwoOwners);
+    }
+
     [Fact]
     public void Hand_off_within_a_second_is_no_overlap()
     {

@@ -66,7 +66,7 @@ public sealed class SessionTests : IDisposable
         var ours = new CookieAuthenticationOptions();
         SessionCookie.Configure(ours, Keys, _sessions, protection);
         var frameworks = new CookieAuthenticationOptions();
-        new PostConfigureCookieAuthenticationOptions(protection).PostConfigure(Session.SchemeName, frameworks);
+        new PostConfigureCookieAuthenticationOptions(protection).PostConfigure("Session", frameworks);
         var ticket = new AuthenticationTicket(new ClaimsPrincipal(Operator()), Session.SchemeName);
         var name = ticket.Principal.Identity!.Name;
 

@@ -14,7 +14,9 @@ namespace Webhook.Cluster.Security;
 /// </remarks>
 internal static class Session
 {
-    public const string SchemeName = nameof(Session);
+    /// <summary>Part of the cookie's Data Protection purpose, so a change would sign everyone out.</summary>
+    public const string SchemeName = "Session";
+
     public const string SignInPath = "/sign-in";
     public const string ReturnParameter = "from";
 

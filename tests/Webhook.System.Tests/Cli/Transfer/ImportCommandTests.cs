@@ -63,6 +63,20 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public async Task The_JSON_report_keeps_its_released_fields()
+    {
+        var (_, output, _) = await ImportAsync(shared.Node, $"id,callback_url\nreported,{Url}", "--dry-run", "--output", "json");
+
+        var report = JsonSerializer.Deserialize<JsonElement>(output);
+        Assert.True(report.GetProperty("dry_run").GetBoolean());
+        var row = Assert.Single(report.GetProperty("subscriptions").EnumerateArray());
+        string[] released = ["id", "line", "actions", "settings", "missing_secrets", "warning", "error", "skipped"];
+        Assert.Empty(released.Except(row.EnumerateObject().Select(field => field.Name)));
+        Assert.Equal("create", row.GetProperty("actions")[0].GetString());
+    }
+
+    [Fact]
     public async Task Importing_an_export_restores_settings_and_states_and_names_the_missing_secrets()
     {
         await using var node = await ApiNode.StartAsync();

@@ -127,6 +127,17 @@ public class GenerationTests
         Assert.Equal("callback_url", Assert.IsType<CommandRejected>(subscription.Put(maxInFlight: 2)).Field);
     }
 
+    [Theory]
+    [InlineData("/other-tenant")]
+    [InlineData("?tenant=other")]
+    public void Held_events_go_to_another_URL_on_the_same_host_only_if_the_request_says_so(string suffix)
+    {
+        var subscription = TestSubscription.WithParkedEvent();
+        subscription.Cancel();
+        var rejection = Assert.IsType<CommandRejected>(subscription.Put(url: TestSubscription.Url + suffix));
+        Assert.Equal((CommandError.Conflict, "discard"), (rejection.Reason, rejection.Field));
+    }
+
     [Fact]
     public void Recreating_with_discard_resets_everything()
     {

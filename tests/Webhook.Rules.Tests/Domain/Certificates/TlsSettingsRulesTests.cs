@@ -35,6 +35,15 @@ public sealed class TlsSettingsRulesTests
     }
 
     [Fact]
+    public void A_changed_CA_ends_a_suspension()
+    {
+        var subscription = TestSubscription.Suspended();
+        var posts = subscription.Posts.Count;
+        subscription.Do(new PutSubscription(TestSubscription.Id, SettingsChange.None with { TrustedCa = Root.Pem }, Discard: null));
+        Assert.True(subscription.Posts.Count > posts);
+    }
+
+    [Fact]
     public void Unusable_certificates_are_rejected_with_their_reason()
     {
         var (expired, server) = (TestCertificate.Create("Old", days: -1), TestCertificate.Create("Web", usage: TestCertificate.ServerOnly));

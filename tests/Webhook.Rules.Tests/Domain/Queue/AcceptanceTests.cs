@@ -185,6 +185,14 @@ public class AcceptanceTests
     }
 
     [Fact]
+    public void Parked_events_count_towards_the_event_limit()
+    {
+        var subscription = TestSubscription.WithParkedEvent(TestSubscription.Standard with { EventLimit = 2 });
+        Assert.IsType<Accepted>(subscription.Accept("a"));
+        Assert.Equal(RejectReason.OutboxFull, Assert.IsType<Rejected>(subscription.Accept("b")).Reason);
+    }
+
+    [Fact]
     public void A_rejection_says_whether_to_create_or_to_reactivate_the_subscription()
     {
         var subscription = TestSubscription.Missing();

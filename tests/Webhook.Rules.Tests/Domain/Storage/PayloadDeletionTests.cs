@@ -23,6 +23,17 @@ public sealed class PayloadDeletionTests
     }
 
     [Fact]
+    public void Recreating_with_discard_deletes_queued_and_parked_payloads()
+    {
+        var subscription = TestSubscription.WithParkedEvent();
+        subscription.Pause();
+        subscription.Accept("queued");
+        subscription.Cancel();
+        subscription.Put(url: TestSubscription.Url, discard: true);
+        Assert.Equal(["parked", "queued"], subscription.Deleted.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
     public void An_event_counts_as_erased_only_when_no_older_snapshot_has_it()
     {
         var subscription = TestSubscription.Active();

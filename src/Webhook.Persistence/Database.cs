@@ -305,6 +305,9 @@ public sealed class Database
     /// <exception cref="DbException">The database is unavailable.</exception>
     public Task WipeDeletedAsync() => _sqliteWipe?.RunAsync() ?? Task.CompletedTask;
 
+    /// <summary>Waits for earlier calls of <see cref="WipeDeletedAsync"/>, and repeats one that may not have finished.</summary>
+    public Task FinishWipingAsync() => _sqliteWipe?.FinishAsync() ?? Task.CompletedTask;
+
     /// <summary>Moves SQLite's WAL into the main file, unless a long read is blocking that.</summary>
     public Task CheckpointWalAsync(CancellationToken cancellationToken) =>
         _sqliteWrites?.RunAsync(writer => writer.TruncateWal(), cancellationToken) ?? Task.CompletedTask;

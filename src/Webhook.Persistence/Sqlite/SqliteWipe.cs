@@ -23,7 +23,7 @@ internal sealed class SqliteWipe(SqliteWriteQueue writes, Func<ILogger> log, lon
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private Task _latest = Task.CompletedTask;
+    private Task? _latest;
     private bool _isWaiting;
     private bool _isTooLarge;
     private TimeSpan _lastDuration;
@@ -36,13 +36,25 @@ internal sealed class SqliteWipe(SqliteWriteQueue writes, Func<ILogger> log, lon
     {
         lock (_gate)
         {
-            if (!_isWaiting)
+            if (_latest is null || !_isWaiting)
             {
                 _isWaiting = true;
-                _latest = RunAfterAsync(_latest);
+                _latest = RunAfterAsync(_latest ?? Task.CompletedTask);
             }
 
             return _latest;
+        }
+    }
+
+    /// <summary>
+    /// Completes when no earlier request is outstanding. Starts a wipe only if the last one failed, or if this process has run
+    /// none, because the previous process may have exited before its wipe.
+    /// </summary>
+    public Task FinishAsync()
+    {
+        lock (_gate)
+        {
+            return _latest is null or { IsFaulted: true } ? RunAsync() : _latest;
         }
     }
 

@@ -8,6 +8,8 @@ using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Subscriptions.Learners;
+using Webhook.Domain;
 using Webhook.Messages;
 using Webhook.Persistence;
 
@@ -19,6 +21,7 @@ public sealed class SqliteRewriteTests
     private static readonly TimeSpan RewriteTime = TimeSpan.FromSeconds(15);
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Rewrite_of_15_seconds_delays_receipts_but_restarts_no_shard()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -68,8 +71,11 @@ public sealed class SqliteRewriteTests
         Assert.Equal(expected, config.GetTimeSpan(Setting));
     }
 
-    [Fact]
-    public async Task Erasure_is_not_confirmed_until_the_rewrite_has_finished()
+    [Theory]
+    [InlineData(null)]
+    [InlineData("acme")]
+    [Trait("Category", "Gate")]
+    public async Task Neither_an_erasure_nor_its_repeat_is_confirmed_until_the_rewrite_has_finished(string? scope)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync();
@@ -86,10 +92,28 @@ public sealed class SqliteRewriteTests
             async () => await database.ReadAsync(other => other.ExecuteAsync<long>("PRAGMA schema_version")) > version,
             "the rewritten pages are in the WAL");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/pause");
+        var withoutTime = ActivatorUtilities.CreateInstance<LearnerErasure>(node.Services, TimeSpan.Zero);
+        var repeat = await RepeatAsync(after: null);
+        for (var i = 0; i < 3; i++)
+        {
+            Assert.Empty(repeat.Events);
+            Assert.NotNull(repeat.Next);
+            repeat = await RepeatAsync(ScanPosition.Parse(repeat.Next));
+        }
 
         Assert.False(erasure.IsCompleted);
         await reader.ExecuteAsync("ROLLBACK");
         Assert.Single((await erasure).GetProperty("events").EnumerateArray());
+        Assert.NotNull(repeat.Next);
+        Assert.Null((await RepeatAsync(ScanPosition.Parse(repeat.Next))).Next);
+
+        async Task<Erasure> RepeatAsync(ScanPosition? after)
+        {
+            var learner = new LearnerKey("sample@example.com", null);
+            var result = await withoutTime.RunAsync(learner, scope, after, isDryRun: false, _ => Task.CompletedTask, default);
+            Assert.False(result.IsRejected);
+            return result.Value;
+        }
     }
 
     private static async Task<bool> IsRunningAsync(ApiNode node, string id)

@@ -1,4 +1,5 @@
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 using Webhook.Persistence.Sqlite;
@@ -43,6 +44,23 @@ public sealed class SqliteWriteQueueTests : IDisposable
         await wipe.RunAsync();
         await wipe.RunAsync();
         Assert.Equal(warnings, log.Count(line => line.Contains("VACUUM", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Finishing_wipes_rewrites_the_file_once_after_a_start()
+    {
+        var wipe = new SqliteWipe(_writes, () => NullLogger.Instance);
+        var before = CountRewrites();
+        await wipe.FinishAsync();
+        await wipe.FinishAsync();
+        Assert.Equal(before + 1, CountRewrites());
+
+        long CountRewrites()
+        {
+            using var connection = _database.OpenSqlite();
+            using var command = new SqliteCommand("PRAGMA schema_version", connection);
+            return (long)command.ExecuteScalar()!;
+        }
     }
 
     [Fact]

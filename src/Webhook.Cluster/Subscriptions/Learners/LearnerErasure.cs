@@ -7,6 +7,7 @@ using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Persistence;
 using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 
 namespace Webhook.Cluster.Subscriptions.Learners;
@@ -21,12 +22,17 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// </remarks>
 internal sealed class LearnerErasure(
     JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, ActorSystem system,
-    SubscriptionClient client, TimeSpan? timeLimit = null, int maxWaits = 15)
+    SubscriptionClient client, Database database, TimeSpan? timeLimit = null, int maxWaits = 15)
 {
     /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int EraseBatchSize = 1_000;
 
     private static readonly TimeSpan MinDeletionTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly CommandRejected NotWiped = new(
+        CommandError.Unavailable, null,
+        "The SQLite file could not be rewritten, so it may still contain erased data. Check that the disk has free space and "
+            + "that no other program is using the file, then retry.");
 
     private readonly TimeSpan _timeLimit = timeLimit ?? TimeSpan.FromSeconds(20);
 
@@ -70,6 +76,7 @@ internal sealed class LearnerErasure(
         }
 
         var records = new LearnerRecords(learner);
+        var lastId = position.SubscriptionId;
         await foreach (var subscription in scan.SubscriptionsAsync(records, subscriptionId, position, cancellation))
         {
             var (id, next) = (subscription.Id, new ScanPosition(subscription.Id, 0));
@@ -96,9 +103,24 @@ internal sealed class LearnerErasure(
             {
                 return Page(next with { IsScoped = subscriptionId is not null });
             }
+
+            lastId = id;
         }
 
-        return Page(next: null);
+        if (isDryRun || events.Count > 0 || unanswered.Count > 0)
+        {
+            return Page(next: null);
+        }
+
+        // Finding nothing is no proof yet: an interrupted request may have deleted rows that are still in SQLite's files.
+        var wipe = database.FinishWipingAsync();
+        await wipe.WaitAsync(DeletionTimeout(startedAt), cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!wipe.IsCompleted)
+        {
+            return Page(new ScanPosition(lastId, 0) { IsScoped = subscriptionId is not null });
+        }
+
+        return wipe.IsCompletedSuccessfully ? Page(next: null) : NotWiped;
 
         Erasure Page(ScanPosition? next) => new(events, [.. unanswered], next?.ToString())
         {
@@ -120,6 +142,12 @@ internal sealed class LearnerErasure(
     }
 
     private bool IsSearchOver(long startedAt) => Stopwatch.GetElapsedTime(startedAt) > _timeLimit / 2;
+
+    private TimeSpan DeletionTimeout(long startedAt)
+    {
+        var remaining = _timeLimit - Stopwatch.GetElapsedTime(startedAt);
+        return remaining > MinDeletionTimeout ? remaining : MinDeletionTimeout;
+    }
 
     private async Task<Progress> EraseAsync(
         Findings found, Func<ErasedBacklog, Task> audit, long startedAt, CancellationToken cancellation)
@@ -163,8 +191,7 @@ internal sealed class LearnerErasure(
     private async Task<bool> TryEraseAsync(
         string id, LearnerKey learner, IEnumerable<EventKey[]> batches, long startedAt, CancellationToken cancellation)
     {
-        var remaining = _timeLimit - Stopwatch.GetElapsedTime(startedAt);
-        var timeout = remaining > MinDeletionTimeout ? remaining : MinDeletionTimeout;
+        var timeout = DeletionTimeout(startedAt);
         var replies = await Task.WhenAll(
             batches.Select(events => client.AskAsync(new EraseLearnerEvents(id, learner, events), cancellation, timeout)));
         return !replies.Any(reply => reply.IsRejected);

@@ -157,7 +157,7 @@ internal sealed partial class MailSweep(
             return false;
         }
 
-        var facts = StatusFacts.From(view);
+        var facts = StatusFacts.From(view, attempts.Attempts);
         (notice, after) = NoticeFor(found, view.ContactEmail is not null, facts, now);
         if (notice is not { } due)
         {

@@ -13,6 +13,9 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
 
     public DateTimeOffset? DueAt { get; init; }
 
+    /// <summary>When the last attempt ended; null if that is unknown, as in the list.</summary>
+    public DateTimeOffset? LastAttemptAt { get; init; }
+
     public int Deferred { get; init; }
 
     public bool IsFull { get; init; }
@@ -38,6 +41,9 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
         Certificates = CertificateExpiries.From(view.ClientCertificate, view.TrustedCa),
         IsIncomplete = view.RejectionsUnchecked,
     };
+
+    public static StatusFacts From(SubscriptionView view, IEnumerable<AttemptRecord> attempts) =>
+        From(view) with { LastAttemptAt = attempts.Max(attempt => (DateTimeOffset?)attempt.EndedAt) };
 
     public static StatusFacts From(SubscriptionListRow row, DeliveryPolicy policy) =>
         new(Enum.TryParse<Phase>(row.Phase, out var phase) ? phase : Phase.Idle, row.FailingSince, row.Undelivered, row.Parked)

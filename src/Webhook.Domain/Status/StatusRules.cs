@@ -92,8 +92,15 @@ public static class StatusRules
             return false;
         }
 
-        // The time since an attempt became overdue says nothing about the endpoint.
-        var until = facts.DueAt is { } due && since <= due && due < now ? due : now;
+        var until = now;
+        if (facts.DueAt is { } due && since <= due && due < now)
+        {
+            // The time since an attempt became overdue says nothing about the endpoint. A pause can renew the due time
+            // without an attempt, so the last attempt limits it too.
+            var regularRetry = facts.LastAttemptAt + policy.Interval;
+            until = since <= regularRetry && regularRetry < due ? regularRetry.Value : due;
+        }
+
         return StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), until);
     }
 

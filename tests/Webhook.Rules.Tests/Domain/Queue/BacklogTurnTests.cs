@@ -181,6 +181,11 @@ public sealed class BacklogTurnTests
         backlog.Resume();
         backlog.Minutes(60);
         Assert.Null(NoticeFor(backlog));
+
+        backlog.Pause();
+        backlog.Resume();
+        backlog.Minutes(60);
+        Assert.Null(NoticeFor(backlog));
     }
 
     [Fact]
@@ -221,7 +226,7 @@ public sealed class BacklogTurnTests
     }
 
     private static CustomerNotice? NoticeFor(TestSubscription backlog) =>
-        CustomerNotices.Next(null, StatusFacts.From(backlog.View), backlog.Now, backlog.Policy).Notice;
+        CustomerNotices.Next(null, StatusFacts.From(backlog.View, backlog.Durable.Attempts), backlog.Now, backlog.Policy).Notice;
 
     /// <summary>A backlog that has just delivered <c>a</c>, and has <c>b</c> in flight.</summary>
     private static TestSubscription StartDraining(MemoryBudget memory)

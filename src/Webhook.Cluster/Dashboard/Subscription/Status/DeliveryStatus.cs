@@ -67,7 +67,7 @@ public sealed record DeliveryStatus(
         }
         else if (StatusRules.IsWaitingForPlatform(view, attempts, policy, now))
         {
-            var isEndpointDown = StatusRules.IsEndpointDown(StatusFacts.From(view), policy, now);
+            var isEndpointDown = StatusRules.IsEndpointDown(StatusFacts.From(view, attempts), policy, now);
             entries = entries.ConvertAll(entry => WhilePlatformIsBusy(entry, failure, isEndpointDown));
         }
         else if (entries is [{ Kind: ProblemKind.Suspended or ProblemKind.Failing } outage, ..])

@@ -179,6 +179,7 @@ public static class SubscriptionViews
             OldestQueuedAt = oldest,
             Behind = BacklogRule.At(now, policy.Interval, policy.Retries).IsBehind(phase, oldest, state.FailingSince, dueAt),
             Full = state.IsActive && AcceptanceRules.IsFull(policy, state.Held, Limits.PayloadBytes),
+            WaitingForMemory = turn is not null && phase == Phase.Delivering,
         };
     }
 

@@ -42,6 +42,7 @@ internal static class ReaderView
                 Full = view.Full,
                 Rejected = view.Rejected,
                 RejectionsUnchecked = view.RejectionsUnchecked,
+                WaitingForMemory = view.WaitingForMemory,
             };
 
     public static SubscriptionListRow Filter(SubscriptionListRow row, ClaimsPrincipal user) =>

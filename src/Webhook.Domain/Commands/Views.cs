@@ -143,6 +143,10 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RejectionsUnchecked { get; init; }
 
+    /// <summary>True if the queue is a large backlog that cannot be sent until its node has room. Omitted otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WaitingForMemory { get; init; }
+
     /// <summary>
     /// Only in the response to a settings change: why the saved settings are unlikely to work, which settings a reactivation
     /// dropped, and which filtered events to replay after a change of the filter. Omitted if there is nothing to report.

@@ -104,10 +104,15 @@ public static class StatusRules
         return StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), until);
     }
 
-    /// <summary>Whether the next attempt has been due for longer than a slow or hanging endpoint can explain.</summary>
+    /// <summary>Whether the next attempt awaits memory, or has been due for longer than a slow endpoint can explain.</summary>
     internal static bool IsWaitingForPlatform(
         SubscriptionView view, IEnumerable<AttemptRecord> attempts, DeliveryPolicy policy, DateTimeOffset now)
     {
+        if (view.WaitingForMemory)
+        {
+            return true;
+        }
+
         var cutoff = now - (policy.Timeout * MaxTimeoutsPerFailure);
         return view.NextDueAt < cutoff && attempts.All(attempt => attempt.EndedAt < cutoff);
     }

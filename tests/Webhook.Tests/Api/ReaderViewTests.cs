@@ -55,6 +55,7 @@ public sealed class ReaderViewTests
             Full = true,
             Rejected = new RejectionSummary(1, false, at, Webhook.Messages.RejectReason.TooLarge, "The payload is too large."),
             RejectionsUnchecked = true,
+            WaitingForMemory = true,
         };
         var reader = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Role, "Reader")]));
         Assert.Equal(listed, ReaderView.Filter(listed with { Warning = "not listed" }, reader));

@@ -237,6 +237,21 @@ public sealed class DeliveryStatusTests
     }
 
     [Fact]
+    public void A_wait_for_memory_is_shown_from_its_first_second()
+    {
+        var failure = Attempt(Outcome.Failed, 503, null) with { StartedAt = Now.AddSeconds(-3) };
+        var view = View(Phase.Delivering) with
+        {
+            Undelivered = 900,
+            FailingSince = failure.StartedAt,
+            NextDueAt = Now,
+            Retry = new RetryView(0, 3, Now, failure.Problem),
+            WaitingForMemory = true,
+        };
+        Assert.Contains("platform is busy", Lead(view, [failure]).Explanation, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_dead_endpoint_that_waits_for_the_platform_keeps_its_diagnosis_but_is_offered_no_retry()
     {
         var entries = DescribeOverdue(failingSince: Now.AddDays(-1), lastAttempt: Now.AddHours(-1));

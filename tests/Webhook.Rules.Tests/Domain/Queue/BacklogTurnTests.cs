@@ -189,6 +189,19 @@ public sealed class BacklogTurnTests
     }
 
     [Fact]
+    public void A_backlog_is_shown_as_waiting_for_memory_until_it_gets_its_turn()
+    {
+        var backlog = LoadSuspendedBacklog(othersPercent: 75);
+        Assert.False(backlog.View.WaitingForMemory);
+        backlog.Resume();
+        Assert.True(backlog.View.WaitingForMemory);
+        Fill(percent: 0);
+        backlog.Endpoint = _ => null;
+        backlog.Confirm();
+        Assert.False(backlog.View.WaitingForMemory);
+    }
+
+    [Fact]
     public void A_dead_endpoint_gets_its_outage_email_while_it_waits_in_line()
     {
         var backlog = LoadSuspendedBacklog(othersPercent: 75);

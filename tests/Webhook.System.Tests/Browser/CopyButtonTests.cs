@@ -22,6 +22,9 @@ public sealed class CopyButtonTests(DashboardCluster cluster, Chromium chromium)
         await Window.By(AriaRole.Button, "Create secret").ClickAsync();
         var secret = await Window.Labelled("New signing secret").TextContentAsync();
         await Link.StallAsync(async () => Assert.Equal(secret, await CopyAsync("Copy secret", "Copied.")));
+
+        // The guard against double clicks must not swallow a second copy.
+        await Expect(Window.By(AriaRole.Button, "Copy secret")).ToHaveAttributeAsync("data-repeatable", "");
         await Window.LeaveDialogAsync("Cancel");
 
         await Window.OpenDialogAsync("Show event lesson-1");

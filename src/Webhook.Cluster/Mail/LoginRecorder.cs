@@ -55,14 +55,15 @@ internal sealed class LoginRecorder : IProtocolLogger
     /// <summary>Some providers use an API key as the user name, so that is redacted too.</summary>
     private static string Redact(string text, string user, string password)
     {
-        string[] forms = [ToBase64($"\0{user}\0{password}"), ToBase64(password), ToBase64(user), password, user];
+        var plainLogin = ToBase64($"\0{user}\0{password}");
+        string[] forms = [plainLogin, ToBase64(password), ToBase64(user), password, user];
         foreach (var form in forms.Where(form => form.Length > 0).OrderByDescending(form => form.Length))
         {
             text = text.Replace(form, SecretRedactor.Mark, StringComparison.OrdinalIgnoreCase);
         }
 
         // The redactor finds fragments, but would keep a password that is an ordinary word.
-        return new SecretRedactor(password).Redact(text);
+        return new SecretRedactor(password, plainLogin).Redact(text);
     }
 
     private static string ToBase64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));

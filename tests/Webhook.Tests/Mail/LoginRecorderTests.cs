@@ -27,4 +27,11 @@ public sealed class LoginRecorderTests
         Assert.Contains("PLAIN [secret] failed for [secret] with [secret] here", failure.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(echo, failure.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_truncated_echo_of_the_login_is_redacted()
+    {
+        var failure = await ScriptedMailServer.FailAsync("AUTH", line => $"535 {line[..^8]} failed", "k3Jq9xW2mZ7pL4vB");
+        Assert.Contains("PLAIN [secret] failed", failure.Message, StringComparison.Ordinal);
+    }
 }

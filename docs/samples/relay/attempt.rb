@@ -1,6 +1,15 @@
 class Attempt < ActiveRecord::Base
-  # Unlike after_commit, after_save runs inside the transaction. update_column and update_all skip it.
-  after_save if: -> { saved_change_to_completed_at?(from: nil) } do
+  # These callbacks run inside the transaction. touch, update_column and update_all skip them.
+  # after_save would miss the completion if another callback saved or reloaded the record first.
+  around_create :add_event_on_completion
+  around_update :add_event_on_completion
+
+  private
+
+  def add_event_on_completion
+    saved = yield
+    return unless saved && saved_change_to_completed_at?(from: nil)
+
     payload = {
       user: { id: learner_id, name: learner_name },
       lesson: { id: lesson_id, title: lesson_title },

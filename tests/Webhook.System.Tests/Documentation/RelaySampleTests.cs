@@ -24,9 +24,31 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
           abort "An attempt that was created as complete has no event" unless OutboxEvent.exists?(event_id: "attempt-11")
           raise ActiveRecord::Rollback
         end
+        # The model's other callbacks neither hide the completion nor repeat it.
+        [
+          proc { after_create { update!(lesson_id: 2) } },
+          proc { after_update { update!(lesson_id: 2) if lesson_id == 1 } },
+          proc { after_update { reload } },
+          proc { before_update { self.completed_at ||= Time.now } },
+          proc { before_update { throw :abort if lesson_title == "Edited" } }
+        ].product([nil, Time.now]).each_with_index do |(callback, completed_at), index|
+          model = Class.new(Attempt, &callback).tap(&:new)
+          model.transaction do
+            record = model.create!(id: 11, completed_at: completed_at, **attempt)
+            record.update(lesson_title: "Edited")
+            record.update!(lesson_title: "T", completed_at: Time.now)
+            count = OutboxEvent.where(event_id: "attempt-11").count
+            abort "Case #{index} has #{count} events" unless count == 1
+            raise ActiveRecord::Rollback
+          end
+        end
         # Only the completion adds an event.
         started = Attempt.create!(id: 1, **attempt)
-        started.update!(completed_at: Time.now)
+        # A double submit, with the guide's lock. The lock reads, so for SQLite the transaction writes first.
+        Attempt.transaction do
+          started.update!(lesson_id: 2)
+          [started, Attempt.find(1)].each { |attempt| eval ENV["COMPLETE"] }
+        end
         started.update!(lesson_title: "Edited", completed_at: Time.now + 60)
         """;
 
@@ -141,7 +163,8 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
             };
             var (code, output, error) = await CommandRunner.RunProgramAsync(
                 program, Repository.PathOf("docs", "samples", "relay"), "", arguments,
-                ("URL", url + options), ("CUSTOMER", customer), ("NAME", Name), ("LC_ALL", "C.UTF-8"));
+                ("URL", url + options), ("CUSTOMER", customer), ("NAME", Name), ("LC_ALL", "C.UTF-8"),
+                ("COMPLETE", Guide.CodeIn("ruby").Single()));
             Assert.True(code == 0, output + error);
         }
     }

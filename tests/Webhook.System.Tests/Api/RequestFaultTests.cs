@@ -140,6 +140,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
             var (_, problem) = await _node.CallAsync(new HttpMethod(method), path, body);
             Assert.Equal($"urn:webhook-actors:problem:{type}", problem.GetProperty("type").GetString());
             Assert.Contains($"urn:webhook-actors:problem:{type}", ProblemType.Descriptions.Keys);
+            Assert.All(problem.EnumerateObject(), field => Assert.True(description.TryGetProperty(field.Name, out _)));
         }
     }
 

@@ -25,6 +25,7 @@ internal static class ProblemSchema
             Add("field", "The invalid field, parameter or header. Omitted if the error is not about a specific field.");
             Add("code", "`syntax-error` if a filter or transformation cannot be parsed. More codes may be added.");
             Add("header", "The name of the custom header that is invalid, if the field is `headers`.");
+            Add("trace_id", "Identifies the request's trace.");
 
             void Add(string name, string description) =>
                 schema.Properties[name] = new OpenApiSchema { Type = JsonSchemaType.String, Description = description };

@@ -216,11 +216,14 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
             depth = Math.Max(depth, child.Depth + 1);
         }
 
-        _parts.Push(
-            depth <= MaxDepth
-                ? new MeteredExpression(part, _meter, depth) { Operands = inner }
-                : throw new TransformationException($"The expression is nested more than {MaxDepth} levels deep. Simplify it.")
-        );
+        if (depth > MaxDepth)
+        {
+            throw new TransformationException(
+                $"The expression is nested more than {MaxDepth} levels deep. Simplify it. Each || or && adds a level, so "
+                    + "match many values with a list, such as contains(['1000', '1001'], lesson.id).");
+        }
+
+        _parts.Push(new MeteredExpression(part, _meter, depth) { Operands = inner });
         return _parts.Peek();
     }
 

@@ -47,6 +47,20 @@ public class PayloadFilterTests
         Assert.Equal(default, PayloadFilter.Evaluate("score_percent >= lesson.retake_score", SampleLesson.Shortest));
 
     [Fact]
+    public void Too_many_alternatives_are_rejected_with_advice_that_works()
+    {
+        var ids = Enumerable.Range(1000, 500).Select(id => $"'{id}'").ToList();
+
+        Assert.True(Evaluate(Alternatives(62)).Value);
+        Assert.Contains("contains([", Evaluate(Alternatives(63)).Error, StringComparison.Ordinal);
+        Assert.Equal(new FilterResult(true), Evaluate($"contains([{string.Join(", ", ids)}], lesson.id)"));
+
+        string Alternatives(int count) => string.Join(" || ", ids.Take(count).Select(id => $"lesson.id == {id}"));
+
+        static FilterResult Evaluate(string filter) => PayloadFilter.Evaluate(filter, SampleLesson.Payload);
+    }
+
+    [Fact]
     public void A_filter_may_do_less_work_than_a_transformation()
     {
         var expression = $"{string.Join('|', Enumerable.Repeat("[@,@]", 8))} | length(@) == `0`";

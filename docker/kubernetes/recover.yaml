@@ -1,5 +1,5 @@
 # Runs "webhook database recover" with the nodes' secrets (see docs/container-restore.md). Set the image to the nodes' image, and
-# copy their Webhook__Delivery__* and Webhook__Persistence__* variables. Remove the options for files that you don't have.
+# copy their Webhook__Delivery__* and Webhook__Persistence__* variables. Remove the options for missing or empty files.
 apiVersion: batch/v1
 kind: Job
 metadata:

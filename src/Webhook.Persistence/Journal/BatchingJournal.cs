@@ -22,6 +22,7 @@ public abstract class BatchingJournal : SqlWriteJournal
 
     private readonly InFlightWrites _inFlight;
     private readonly WriteBatcher _batcher;
+    private readonly JournalReplay _replay;
     private readonly Action<WriteRequest, Exception?> _onWritten;
     private readonly Action<WriteRequest> _onCompleted;
     private readonly TimeSpan _writeTimeout;
@@ -42,6 +43,7 @@ public abstract class BatchingJournal : SqlWriteJournal
         _onCompleted = _inFlight.Complete;
         _writeTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");
         _gaplessPrefix = config.GetString("gapless-prefix", null);
+        _replay = new JournalReplay(Database, config.GetInt("replay-batch-size"));
         var log = Context.GetLogger();
         _batcher = new WriteBatcher(
             async records =>
@@ -69,6 +71,12 @@ public abstract class BatchingJournal : SqlWriteJournal
         await _inFlight.WhenCompletedAsync(persistenceId);
         return await QueryHighestAsync(persistenceId, fromSequenceNr, cancellationToken);
     }
+
+    public override Task ReplayMessagesAsync(
+        IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
+        Action<IPersistentRepresentation> recoveryCallback) =>
+        _replay.RunAsync(
+            persistenceId, fromSequenceNr, toSequenceNr, max, record => recoveryCallback(record.Read(Serialization)));
 
     protected sealed override bool AroundReceive(Receive receive, object message)
     {

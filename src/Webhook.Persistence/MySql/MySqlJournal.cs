@@ -5,7 +5,7 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.MySql;
 
-/// <summary>The journal for MySQL and MariaDB: one statement per batch. Reads are left to Akka.Persistence.Sql.</summary>
+/// <summary>The journal for MySQL and MariaDB: one statement per batch.</summary>
 public sealed class MySqlJournal(Config config) : BatchingJournal(config)
 {
     /// <summary>The columns follow Akka.Persistence.Sql's default table mapping.</summary>

@@ -105,6 +105,15 @@ public abstract class PluginSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Replay_continues_across_pages()
+    {
+        await StartAsync();
+        Write(Id, 1, 201);
+        Assert.Equal(Enumerable.Range(1, 201), Replay().Records.Select(r => (int)r.SequenceNr));
+        Assert.Equal(Enumerable.Range(2, 150), Replay(2, long.MaxValue, 150).Records.Select(r => (int)r.SequenceNr));
+    }
+
+    [Fact]
     public async Task Deleted_records_are_not_replayed_and_the_highest_sequence_number_survives()
     {
         await StartAsync();

@@ -15,6 +15,8 @@ internal sealed class GatewayClient(
     /// <summary>The limit on the payloads of all requests that are waiting for receipts.</summary>
     internal const int MaxWaitingBytes = 64 * 1024 * 1024;
 
+    private static readonly TimeSpan StartupPeriod = TimeSpan.FromMinutes(1);
+
     private long _waitingBytes;
     private long _requests;
 
@@ -41,7 +43,7 @@ internal sealed class GatewayClient(
             var done = new TaskCompletionSource<Receipt?[]>(TaskCreationOptions.RunContinuationsAsynchronously);
             // The overload with an expression would compile code for each request.
             var collector = system.ActorOf(
-                Props.Create<ReceiptCollector>(send, events, done, TimeProvider.System),
+                Props.Create<ReceiptCollector>(send, events, done, TimeProvider.System, IsStartingAlone()),
                 $"{ReceiptCollector.NamePrefix}{Interlocked.Increment(ref _requests)}");
             // A stopping shard region drops its buffered messages without replying.
             await using var stop = isLeaving ? default : shutdown.HandedOff.Register(() => collector.Tell(PoisonPill.Instance));
@@ -56,6 +58,9 @@ internal sealed class GatewayClient(
 
     /// <summary>Records an event that the sender rejected itself.</summary>
     public void Report(Rejected report) => gateway.ActorRef.Tell(report);
+
+    /// <summary>Such a node starts all shards, one after another, so one request's receipts can arrive seconds apart.</summary>
+    private bool IsStartingAlone() => system.Uptime < StartupPeriod && Akka.Cluster.Cluster.Get(system).State.Members.Count == 1;
 
     private void SendLocally(IReadOnlyList<RenderedEvent> events, IActorRef replyTo) =>
         gateway.ActorRef.Tell(new LessonGateway.LocalBatch(events), replyTo);

@@ -24,6 +24,7 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
     private readonly IReadOnlyList<RenderedEvent> _events;
     private readonly TaskCompletionSource<Receipt?[]> _done;
     private readonly TimeProvider _clock;
+    private readonly bool _awaitsStragglers;
     private readonly Receipt?[] _receipts;
 
     /// <summary>The index of the event in flight, by its ids.</summary>
@@ -43,10 +44,12 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
     /// <param name="events">At least one event.</param>
     /// <param name="done">Gets the receipts in the events' order, with null for each that did not arrive in time.</param>
     /// <param name="clock">Measures the timeouts.</param>
+    /// <param name="awaitsStragglers">Whether to ignore <see cref="StragglerTimeout"/>.</param>
     public ReceiptCollector(
         Action<IReadOnlyList<RenderedEvent>, IActorRef> send, IReadOnlyList<RenderedEvent> events,
-        TaskCompletionSource<Receipt?[]> done, TimeProvider clock)
+        TaskCompletionSource<Receipt?[]> done, TimeProvider clock, bool awaitsStragglers)
     {
+        _awaitsStragglers = awaitsStragglers;
         (_send, _events, _done, _clock, _startedAt) = (send, events, done, clock, clock.GetTimestamp());
         (_receipts, _next, _awaited) = (new Receipt?[events.Count], new int[events.Count], new(events.Count));
         for (var i = events.Count - 1; i >= 0; i--)
@@ -80,7 +83,7 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
                 break;
             case CheckTimeouts:
                 if (_clock.GetElapsedTime(_startedAt) >= Timeout
-                    || (_hasStored && _clock.GetElapsedTime(_lastReceiptAt) >= StragglerTimeout))
+                    || (_hasStored && !_awaitsStragglers && _clock.GetElapsedTime(_lastReceiptAt) >= StragglerTimeout))
                 {
                     Context.Stop(Self);
                 }

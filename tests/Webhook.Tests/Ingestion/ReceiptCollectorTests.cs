@@ -25,6 +25,18 @@ public sealed class ReceiptCollectorTests : TestKit
     }
 
     [Fact]
+    public async Task Shard_that_is_still_starting_gets_the_full_time()
+    {
+        var collector = Start(awaitsStragglers: true);
+        Receipt[] receipts = [new Accepted("silent", "event-1"), new Accepted("healthy", "event-1")];
+        await ReplyAsync(collector, receipts[1]);
+        _clock.Advance(ReceiptCollector.Timeout - TimeSpan.FromSeconds(1));
+        collector.Tell(ReceiptCollector.CheckTimeouts.Instance);
+        collector.Tell(receipts[0]);
+        Assert.Equal(receipts, await ReceiptsAsync());
+    }
+
+    [Fact]
     public async Task Slow_database_gets_the_full_time_even_after_a_quick_rejection()
     {
         var collector = Start();
@@ -67,11 +79,11 @@ public sealed class ReceiptCollectorTests : TestKit
 
     private async Task<List<Receipt?>> ReceiptsAsync() => [.. await _done.Task.WaitAsync(WaitTimeout)];
 
-    private IActorRef Start()
+    private IActorRef Start(bool awaitsStragglers = false)
     {
         var events = new[] { Silent, Healthy };
         Action<IReadOnlyList<RenderedEvent>, IActorRef> send = (batch, replyTo) => TestActor.Tell(new LessonGateway.LocalBatch(batch), replyTo);
-        var collector = Sys.ActorOf(Props.Create(() => new ReceiptCollector(send, events, _done, _clock)));
+        var collector = Sys.ActorOf(Props.Create(() => new ReceiptCollector(send, events, _done, _clock, awaitsStragglers)));
         Assert.Equal(events, ExpectMsg<LessonGateway.LocalBatch>(WaitTimeout).Events);
         return collector;
     }

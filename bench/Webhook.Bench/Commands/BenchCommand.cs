@@ -14,7 +14,7 @@ internal static class BenchCommand
     private const int MinGrownSubscriptions = 3;
 
     /// <summary>The scenarios for a grown platform, in the order in which they run: the first needs idle subscriptions.</summary>
-    private static readonly string[] GrownScenarios = ["memory", "lookup", "steady", "retention"];
+    private static readonly string[] GrownScenarios = ["memory", "lookup", "steady", "restart", "retention"];
 
     public static RootCommand Create()
     {
@@ -43,7 +43,7 @@ internal static class BenchCommand
             }
         });
         var transports = Option("--transport", "names", "steady: Remoting, Http or HttpSingle", BenchSettings.DefaultTransports);
-        var seconds = Option("--seconds", "seconds", "steady: duration per rate and transport", BenchSettings.DefaultSeconds)
+        var seconds = Option("--seconds", "seconds", "steady, restart: duration of each load", BenchSettings.DefaultSeconds)
             .Within(1);
         var minutes = Option<int?>("--minutes", "count", "many, its variants, distant: one load of this length").Within(1, 120);
         var heap = Option<int?>("--heap", "MiB", "The nodes' heap limit; 1536 in a 2 GiB container").Within(256);

@@ -35,6 +35,7 @@ internal static class AllScenarios
         new Outage("retries", "50,000 retries to one host that fall due together", 50_000, 50_000, TimeSpan.FromMinutes(3)),
         new Scale(),
         new ScaleOut(),
+        new Restart(),
         new Failover(),
         new TakeOver(),
         new Retention(),

@@ -53,6 +53,7 @@ internal static class GrownSweep
             ["sweep, s"] = Stopwatch.GetElapsedTime(startedAt).TotalSeconds,
             ["receipt p99 ms"] = Quantiles.Of(waits, 0.99),
             ["receipt max ms"] = Quantiles.Of(waits, 1),
+            ["rejections"] = await NodeMetrics.CountOverloadedAsync(cluster.Nodes, cancellation),
         };
         // Each event has two records.
         await meter.ReadAsync(figures, expired / 2);

@@ -65,6 +65,22 @@ public sealed class BenchRunTests
     }
 
     [Fact]
+    public async Task Restart_on_a_grown_platform_delivers_every_event_and_reports_rejections()
+    {
+        using var folder = new TempFolder();
+        var output = Path.Combine(folder.Path, "figures.json");
+        var arguments = "restart --grown 1000 --database Sqlite --rounds 1 --seconds 1 --output".Split(' ');
+        var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null };
+
+        Assert.Equal(0, await BenchCommand.Create().Parse([.. arguments, output]).InvokeAsync(configuration));
+
+        using var result = JsonDocument.Parse(await File.ReadAllTextAsync(output));
+        var round = result.RootElement.GetProperty("Rounds")[0];
+        Assert.True(round.GetProperty("restart: ready after, s").GetDouble() > 0);
+        Assert.True(round.TryGetProperty("restart: rejections once ready", out _));
+    }
+
+    [Fact]
     public void Help_lists_every_scenario_within_100_columns()
     {
         using var output = new StringWriter();

@@ -47,7 +47,7 @@ internal sealed class LongestFirst(
         nameof(Documentation.RestorePageTests), nameof(Documentation.MigrationSampleTests),
         nameof(Documentation.PasswordChangeTests),
         nameof(Hosting.PrerequisitesTests), nameof(Persistence.DatabaseTlsTests), nameof(Dashboard.Docs.SampleReceiverTests),
-        nameof(Persistence.MySqlTests),
+        nameof(Persistence.MySqlTests), nameof(Persistence.NodeReadsTests), nameof(Subscriptions.Learners.LearnerErasureTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
         nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
     ];

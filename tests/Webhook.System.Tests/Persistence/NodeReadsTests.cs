@@ -31,6 +31,7 @@ public sealed class NodeReadsTests(ITestOutputHelper output)
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
+    [Trait("Category", "Gate")]
     public async Task Jobs_and_everyday_requests_read_no_more_when_other_customers_grow(string provider)
     {
         var before = await CountReadsAsync(provider, OtherCustomerEvents);

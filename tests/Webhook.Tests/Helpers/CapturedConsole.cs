@@ -8,7 +8,7 @@ namespace Webhook.Tests;
 
 /// <summary>
 /// A console for the current async flow only, so that tests can run commands in this process at the same time. It does not cover
-/// <see cref="Console.OpenStandardInput()"/> and <see cref="Console.OpenStandardOutput()"/>.
+/// <see cref="Console.OpenStandardInput()"/> and <see cref="Console.OpenStandardOutput()"/>. Its input is empty.
 /// </summary>
 internal sealed class CapturedConsole : IDisposable
 {
@@ -17,12 +17,12 @@ internal sealed class CapturedConsole : IDisposable
 
     private readonly StringWriter _output = new();
     private readonly StringWriter _error = new();
-    private readonly StringReader _input;
     private readonly IAnsiConsole _terminal;
 
-    public CapturedConsole(string input = "")
+    public CapturedConsole()
     {
-        _input = new StringReader(input);
+        // Set each time, because Playwright resets Console.In when it starts.
+        Console.SetIn(TextReader.Null);
         _terminal = AnsiConsole.Create(new AnsiConsoleSettings
         {
             Ansi = AnsiSupport.No,
@@ -44,7 +44,6 @@ internal sealed class CapturedConsole : IDisposable
         _realTerminal = AnsiConsole.Console;
         Console.SetOut(new Writer(() => Current.Value?._output ?? output));
         Console.SetError(new Writer(() => Current.Value?._error ?? error));
-        Console.SetIn(new Reader());
         AnsiConsole.Console = DispatchProxy.Create<IAnsiConsole, Terminal>();
     }
 
@@ -63,12 +62,5 @@ internal sealed class CapturedConsole : IDisposable
         public override void Write(char value) => target().Write(value);
 
         public override void Write(string? value) => target().Write(value);
-    }
-
-    private sealed class Reader : TextReader
-    {
-        public override int Peek() => Current.Value?._input.Peek() ?? -1;
-
-        public override int Read() => Current.Value?._input.Read() ?? -1;
     }
 }

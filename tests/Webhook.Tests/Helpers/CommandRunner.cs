@@ -15,16 +15,15 @@ internal static class CommandRunner
     public static Task<(int Code, string Output, string Error)> RunWithKeyAsync(string key, params string[] arguments) =>
         RunProgramAsync("dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, .. arguments], ("WEBHOOK_KEY", key));
 
-    /// <summary>Runs a command with <paramref name="input"/> on its standard input, in this process unless it needs its own.</summary>
+    /// <summary>Runs a command with <paramref name="input"/> on its standard input. Any input needs its own process.</summary>
     public static async Task<(int Code, string Output, string Error)> RunWithInputAsync(string input, params string[] arguments)
     {
-        // Only a real console decodes its input.
-        if (NeedsProcess(arguments) || !Ascii.IsValid(input))
+        if (NeedsProcess(arguments) || input.Length > 0)
         {
             return await RunProgramAsync("dotnet", Environment.CurrentDirectory, input, [typeof(Node).Assembly.Location, .. arguments]);
         }
 
-        using var console = new CapturedConsole(input);
+        using var console = new CapturedConsole();
         var code = await CommandLine.RunAsync(arguments, new NodeHost()).WaitAsync(TimeSpan.FromMinutes(2));
         return (code, WithLf(console.Output), WithLf(console.Error));
     }

@@ -10,6 +10,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Security;
 
+[Trait("Category", "Gate")]
 public sealed class SecretsAtRestTests
 {
     private const string Authorization = "Bearer planted-header-value-1";

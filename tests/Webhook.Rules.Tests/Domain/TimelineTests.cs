@@ -40,7 +40,9 @@ public class TimelineTests
         Assert.InRange(subscription.Posts.Count, posts - 3, posts + 3);
         Assert.All(
             subscription.Posts.Where(p => !IsBad(p.EventId)).GroupBy(p => p.EventId),
-            sent => Assert.InRange(sent.Max(p => p.StartedAt!.Value) - sent.First().Attempt.Event.AcceptedAt, TimeSpan.Zero, TimeSpan.FromMinutes(5) + QuickRetryDelays));
+            sent => Assert.InRange(
+                sent.Max(p => p.StartedAt!.Value) - sent.First().Attempt.Event.AcceptedAt,
+                TimeSpan.Zero, TimeSpan.FromMinutes(5) + QuickRetryDelays));
     }
 
     [Fact]

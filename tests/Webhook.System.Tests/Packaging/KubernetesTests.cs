@@ -183,7 +183,8 @@ public sealed class KubernetesTests : IDisposable
             if (given[variable.Name].StartsWith("/etc/webhook/", StringComparison.Ordinal))
             {
                 var file = Path.GetFileNameWithoutExtension(given[variable.Name]);
-                given[variable.Name] = variable.Name == "Webhook__SettingsPath" ? _folder.Path : file == CertificateAuthority.Name ? authority.CertificatePath : authority.Issue(file);
+                given[variable.Name] = variable.Name == "Webhook__SettingsPath" ? _folder.Path
+                    : file == CertificateAuthority.Name ? authority.CertificatePath : authority.Issue(file);
             }
         }
 

@@ -39,7 +39,8 @@ public sealed class TlsSettingsRulesTests
     {
         var subscription = TestSubscription.Suspended();
         var posts = subscription.Posts.Count;
-        subscription.Do(new PutSubscription(TestSubscription.Id, SettingsChange.None with { TrustedCa = Root.Pem }, Discard: null));
+        var change = SettingsChange.None with { TrustedCa = Root.Pem };
+        subscription.Do(new PutSubscription(TestSubscription.Id, change, Discard: null));
         Assert.True(subscription.Posts.Count > posts);
     }
 

@@ -136,7 +136,8 @@ internal sealed partial class Rules
 
     /// <summary>Whether a quick retry is allowed: the endpoint worked recently or asked for a delay.</summary>
     private bool MayBeShort(SubscriptionState before, AttemptFailed failed) =>
-        failed.At - before.DeliveredAt < subscription.Policy.Interval || before.Retry is { QuickRetries: > 0 } || failed.Attempt.Status == 429 || (before.Retry is not null && failed.Attempt.Status == RandomLife.Busy);
+        failed.At - before.DeliveredAt < subscription.Policy.Interval || before.Retry is { QuickRetries: > 0 }
+        || failed.Attempt.Status == 429 || (before.Retry is not null && failed.Attempt.Status == RandomLife.Busy);
 
     /// <summary>At most 1 + retries failures count between two resets of the retry count.</summary>
     private void CheckBudget()

@@ -143,7 +143,9 @@ public sealed class JournalRecordTests
     public static TheoryData<object> RecordsOfRateLimits() =>
     [
         new EventRefused(Attempt, new Backoff(At, At.AddMinutes(5)), true, At) { Hold = new Backoff(At, At.AddSeconds(30)) },
-        new AttemptFailed(Attempt, FailureConsequence.Wait, new Retry(0, new Backoff(At, At.AddSeconds(2))) { RateLimitedSince = At, QuickRetries = 2 }, At),
+        new AttemptFailed(
+            Attempt, FailureConsequence.Wait,
+            new Retry(0, new Backoff(At, At.AddSeconds(2))) { RateLimitedSince = At, QuickRetries = 2 }, At),
         new SubscriptionResumed("new data", At) { IsNewData = true },
         new SubscriptionSnapshot(Full() with { Held = Full().Held.EndDeferrals().Refuse(Full().Held.Queued.Values.First().EventId, new Backoff(At, At.AddMinutes(5)), delivered: 7) }, []),
     ];

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
+using LinqToDB.Data;
 using Npgsql;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
@@ -160,17 +161,28 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     {
         await using var node = await TestNode.StartAsync(_database);
         var store = Akka.Persistence.Persistence.Instance.Apply(node.System).SnapshotStoreFor("");
-        var before = await ConnectionsAsync();
-        await Task.WhenAll(Enumerable.Range(0, 500).Select(i =>
-            store.Ask<SaveSnapshotSuccess>(new SaveSnapshot(new SnapshotMetadata($"busy-{i}", 1, DateTime.UtcNow), new string('s', 2000)), TimeSpan.FromSeconds(20))));
-        Assert.InRange(await ConnectionsAsync(), 1, before + PreparedSnapshotStore.ConcurrencyLimit);
+        // The node also opens connections for other work, so each save counts the transactions that are saving.
+        await _database.ExecuteAsync(
+            """
+            CREATE TABLE concurrent_saves (saves bigint);
+            CREATE FUNCTION count_saves() RETURNS trigger LANGUAGE plpgsql AS $$
+            BEGIN
+              PERFORM pg_advisory_xact_lock_shared(4711);
+              INSERT INTO concurrent_saves SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND objid = 4711;
+              PERFORM pg_sleep(0.01);
+              RETURN NEW;
+            END $$;
+            CREATE TRIGGER count_saves BEFORE INSERT ON snapshot FOR EACH ROW EXECUTE FUNCTION count_saves();
+            """,
+            []);
 
-        async Task<long> ConnectionsAsync()
-        {
-            await using var connection = await _database.OpenPostgreSqlAsync();
-            await using var command = new NpgsqlCommand("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database()", connection);
-            return (long)(await command.ExecuteScalarAsync())!;
-        }
+        var saves = Enumerable.Range(0, 200)
+            .Select(i => new SaveSnapshot(new SnapshotMetadata($"busy-{i}", 1, DateTime.UtcNow), new string('s', 2000)));
+        await Task.WhenAll(saves.Select(save => store.Ask<SaveSnapshotSuccess>(save, TimeSpan.FromSeconds(20))));
+
+        var most = await _database.ReadAsync(
+            connection => connection.ExecuteAsync<long>("SELECT max(saves) FROM concurrent_saves"));
+        Assert.InRange(most, 1, PreparedSnapshotStore.ConcurrencyLimit);
     }
 
     [Fact]

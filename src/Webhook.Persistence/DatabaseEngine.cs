@@ -52,7 +52,7 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     internal virtual string PluginSettings => "";
 
     /// <summary>By default each recovery needs its own connection, and the rest are left for writes.</summary>
-    internal virtual int MaxConcurrentRecoveries => 16;
+    public virtual int MaxConcurrentRecoveries => 16;
 
     /// <summary>A level at which each statement sees all earlier commits.</summary>
     internal virtual IsolationLevel Isolation => IsolationLevel.Unspecified;

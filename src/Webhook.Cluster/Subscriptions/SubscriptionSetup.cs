@@ -18,7 +18,8 @@ internal static class SubscriptionSetup
     /// <summary>Adds what the subscriptions' actors need, and the services that reach them and change their settings.</summary>
     public static IServiceCollection AddWebhookSubscriptions(
         this IServiceCollection services, TimeSpan retryInterval, string publicUrl) => services
-        .AddSingleton(MemoryBudget.ForProcess(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes))
+        .AddSingleton(s => MemoryBudget.ForProcess(
+            GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, s.GetRequiredService<Database>().Engine.MaxConcurrentRecoveries))
         .AddSingleton(s => new StoppedActors(
             retryInterval < MaxWriteBackoff ? retryInterval : MaxWriteBackoff, s.GetRequiredService<MemoryBudget>()))
         .AddSingleton<LostRecords>()

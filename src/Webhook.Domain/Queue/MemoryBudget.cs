@@ -11,7 +11,9 @@ namespace Webhook.Domain;
 /// </remarks>
 /// <param name="limit">The hard limit for queued events, in bytes.</param>
 /// <param name="windowBudget">The budget for deduplication windows, in bytes. Their hard limit is 150 % of it.</param>
-public sealed partial class MemoryBudget(long limit, long windowBudget = long.MaxValue)
+/// <param name="maxBackgroundRecoveries">Retries and restarts wait while this many recoveries of any kind run.</param>
+public sealed partial class MemoryBudget(
+    long limit, long windowBudget = long.MaxValue, int maxBackgroundRecoveries = int.MaxValue)
 {
     /// <summary>
     /// Each budget is a quarter of the process's memory. Writing events doubles their memory use, saving a snapshot takes twice
@@ -53,7 +55,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     private readonly RecoveryQueue _urgent = new(WindowHardLimit);
     private readonly RecoveryQueue _requests = new(WindowHardLimit);
     private readonly RecoveryQueue _jobs = new(WindowBackgroundLimit);
-    private readonly RecoveryQueue _background = new(WindowBackgroundLimit);
+    private readonly RecoveryQueue _background = new(WindowBackgroundLimit, maxBackgroundRecoveries);
 
     /// <summary>Subscriptions that have events in memory but no attempt due.</summary>
     private readonly SortedSet<Share> _unloadableBySize = new(Share.BySize);
@@ -101,12 +103,19 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// <summary>Whether windows have reached their hard limit, at which no window is loaded or may grow.</summary>
     public bool AreWindowsUsedUp => WindowsUsed >= WindowHardLimit;
 
+    private int RunningRecoveries => _urgent.Running + _requests.Running + _jobs.Running + _background.Running;
+
     /// <summary>The budget of a process that may use <paramref name="bytes"/> in total.</summary>
-    public static MemoryBudget ForProcess(long bytes)
+    /// <param name="bytes">The size of the heap.</param>
+    /// <param name="recoveryPermits">
+    /// How many recoveries Akka runs at the same time. It grants permits in the order of the requests, so retries and restarts
+    /// leave half of them free. Otherwise events and starting shards would wait behind hundreds of them.
+    /// </param>
+    public static MemoryBudget ForProcess(long bytes, int recoveryPermits)
     {
         var affordable = (long)((bytes - WorkingBytes) / (1 + WindowHardLimit));
         var budget = Math.Min(bytes / ProcessMemoryDivisor, Math.Max(affordable, MinBudget));
-        return new MemoryBudget(budget, budget);
+        return new MemoryBudget(budget, budget, recoveryPermits / 2);
     }
 
     private bool IsLarge(long backlogBytes) => IsScarce && IsLargeOnceScarce(backlogBytes);
@@ -131,7 +140,9 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     /// <summary>A queue's first recovery ignores the other queues' reservations, so that no queue starves another.</summary>
     private bool HasRoom(RecoveryQueue queue) =>
-        queue.Running == 0 ? HasRoomForOne(queue) : IsBelowLimits(queue, _held + _reserved, _windows + _reservedWindows);
+        queue.Running == 0
+            ? HasRoomForOne(queue)
+            : RunningRecoveries < queue.MaxRunning && IsBelowLimits(queue, _held + _reserved, _windows + _reservedWindows);
 
     private void AdmitWaiting()
     {
@@ -163,9 +174,12 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     /// <summary>Recoveries that stop at the same limits.</summary>
     /// <param name="windowLimit">For windows, as a fraction of their budget.</param>
-    private sealed class RecoveryQueue(double windowLimit)
+    /// <param name="maxRunning">For the running recoveries of all queues, however much memory is free.</param>
+    private sealed class RecoveryQueue(double windowLimit, int maxRunning = int.MaxValue)
     {
         public double WindowLimit => windowLimit;
+
+        public int MaxRunning => maxRunning;
 
         public LinkedList<Share> Waiting { get; } = [];
 

@@ -49,7 +49,7 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
 
     internal override (Type Journal, Type SnapshotStore) Plugins => (typeof(PostgreSqlJournal), typeof(PostgreSqlSnapshotStore));
 
-    internal override int MaxConcurrentRecoveries => RecoveryPrefetcher.ConcurrencyLimit;
+    public override int MaxConcurrentRecoveries => RecoveryPrefetcher.ConcurrencyLimit;
 
     internal override string DurabilityRiskQuery => "SELECT 'fsync=off' WHERE current_setting('fsync') = 'off'";
 

@@ -237,9 +237,41 @@ public sealed class MemoryBudgetTests
     [InlineData(128, 32)]
     public void Each_budget_is_a_quarter_of_the_heap_unless_the_node_would_lack_room_to_work(int heap, int budget)
     {
-        var memory = MemoryBudget.ForProcess(heap * Mebibyte);
+        var memory = MemoryBudget.ForProcess(heap * Mebibyte, recoveryPermits: 16);
         new MemoryBudget.Share(memory).Hold(EventQueue.None, budget * Mebibyte, budget * Mebibyte);
         Assert.Equal((1, 1), (memory.Used, memory.WindowsUsed));
+    }
+
+    [Fact]
+    public void Restarts_leave_half_of_the_recovery_permits_to_events_however_large_the_heap()
+    {
+        var memory = MemoryBudget.ForProcess(65_536L * Mebibyte, recoveryPermits: 16);
+        var restarts = Enumerable.Range(0, 100).Select(_ => new MemoryBudget.Share(memory)).ToList();
+        var admittedLater = 0;
+
+        Assert.Equal(8, restarts.Count(share => share.TryReserve(() => admittedLater++, RecoveryPriority.Background)));
+        Assert.True(restarts[^1].TryReserve(() => { }, RecoveryPriority.Urgent));
+
+        restarts[0].Hold(EventQueue.None, 0);
+        Assert.Equal(0, admittedLater);
+
+        restarts[^1].Hold(EventQueue.None, 0);
+        Assert.Equal(1, admittedLater);
+    }
+
+    [Fact]
+    public void Retries_recover_one_at_a_time_while_events_use_all_permits()
+    {
+        var memory = MemoryBudget.ForProcess(65_536L * Mebibyte, recoveryPermits: 16);
+        Assert.All(Enumerable.Range(0, 100), _ => Assert.True(new MemoryBudget.Share(memory).TryReserve(() => { })));
+        var first = new MemoryBudget.Share(memory);
+        var isSecondAdmitted = false;
+
+        Assert.True(first.TryReserve(() => { }, RecoveryPriority.Background));
+        Assert.False(new MemoryBudget.Share(memory).TryReserve(() => isSecondAdmitted = true, RecoveryPriority.Background));
+
+        first.Hold(EventQueue.None, 0);
+        Assert.True(isSecondAdmitted);
     }
 
     [Fact]

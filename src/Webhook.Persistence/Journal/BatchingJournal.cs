@@ -23,6 +23,7 @@ public abstract class BatchingJournal : SqlWriteJournal
     private readonly InFlightWrites _inFlight;
     private readonly WriteBatcher _batcher;
     private readonly JournalReplay _replay;
+    private readonly LastRecords _lastRecords;
     private readonly Action<WriteRequest, Exception?> _onWritten;
     private readonly Action<WriteRequest> _onCompleted;
     private readonly TimeSpan _writeTimeout;
@@ -44,6 +45,7 @@ public abstract class BatchingJournal : SqlWriteJournal
         _writeTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");
         _gaplessPrefix = config.GetString("gapless-prefix", null);
         _replay = new JournalReplay(Database, config.GetInt("replay-batch-size"));
+        _lastRecords = new LastRecords(Database);
         var log = Context.GetLogger();
         _batcher = new WriteBatcher(
             async records =>
@@ -118,9 +120,9 @@ public abstract class BatchingJournal : SqlWriteJournal
     private protected abstract bool IsRecordError(Exception failure);
 
     /// <summary>Returns the highest sequence number, or 0 if there are no records.</summary>
-    private protected virtual Task<long> QueryHighestAsync(
+    private protected virtual async Task<long> QueryHighestAsync(
         string persistenceId, long from, CancellationToken cancellationToken) =>
-        base.ReadHighestSequenceNrAsync(persistenceId, from, cancellationToken);
+        (await _lastRecords.GetAsync(persistenceId).WaitAsync(cancellationToken))?.SequenceNumber ?? 0;
 
     /// <summary>Called when a write has succeeded or failed, before the actor's next recovery can start.</summary>
     private protected virtual void OnWritten(string persistenceId)

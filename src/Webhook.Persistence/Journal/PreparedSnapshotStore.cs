@@ -1,12 +1,14 @@
+using System.Data.Common;
 using Akka.Configuration;
 using Akka.Persistence;
 using Akka.Persistence.Sql.Snapshot;
+using LinqToDB.Data;
 
 namespace Webhook.Persistence.Journal;
 
 /// <summary>
-/// An Akka.Persistence.Sql snapshot store that uses one prepared statement each to save a snapshot and to delete older
-/// snapshots. The base class opens a transaction and builds a query for every call.
+/// An Akka.Persistence.Sql snapshot store that uses fixed statements to save a snapshot, to load the latest one and to delete
+/// older ones. The base class opens a transaction and builds a query for every call.
 /// </summary>
 public abstract class PreparedSnapshotStore : SqlSnapshotStore
 {
@@ -23,6 +25,11 @@ public abstract class PreparedSnapshotStore : SqlSnapshotStore
     /// </summary>
     internal const int ConcurrencyLimit = 4;
 
+    private const string SelectLatest = """
+        SELECT sequence_number, created, snapshot, manifest, serializer_id FROM snapshot
+        WHERE persistence_id = @id ORDER BY sequence_number DESC LIMIT 1
+        """;
+
     private static readonly ConnectionQuota Writes = new(ConcurrencyLimit);
 
     /// <param name="config">The <c>akka.persistence.snapshot-store.sql</c> section.</param>
@@ -33,9 +40,27 @@ public abstract class PreparedSnapshotStore : SqlSnapshotStore
         Database = DatabaseSetup.GetDatabase(Context.System);
     }
 
-    private protected Akka.Serialization.Serialization Serialization { get; }
+    private Akka.Serialization.Serialization Serialization { get; }
 
     private protected Database Database { get; }
+
+    protected sealed override async Task<SelectedSnapshot?> LoadAsync(
+        string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
+    {
+        if (criteria.MaxSequenceNr != long.MaxValue || criteria.MaxTimeStamp != DateTime.MaxValue)
+        {
+            return await base.LoadAsync(persistenceId, criteria, cancellationToken);
+        }
+
+        if (await ReadLatestAsync(persistenceId, cancellationToken) is not { } found)
+        {
+            return null;
+        }
+
+        return new SelectedSnapshot(
+            new SnapshotMetadata(persistenceId, found.SequenceNumber, new DateTime(found.Created, DateTimeKind.Utc)),
+            Serialization.Deserialize(found.State, found.Identifier, found.Manifest));
+    }
 
     protected sealed override async Task SaveAsync(
         SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
@@ -66,6 +91,18 @@ public abstract class PreparedSnapshotStore : SqlSnapshotStore
                 : base.DeleteAsync(persistenceId, criteria, cancellationToken));
     }
 
+    private protected virtual async Task<SerializedSnapshot?> ReadLatestAsync(
+        string persistenceId, CancellationToken cancellationToken)
+    {
+        // SQLite's driver would block the store's actor.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var id = new DataParameter("id", persistenceId);
+        var rows = await Database.ReadAsync(
+            connection => connection.QueryToListAsync(SerializedSnapshot.Read, SelectLatest, cancellationToken, id),
+            cancellationToken);
+        return rows.SingleOrDefault();
+    }
+
     /// <summary>Saves a snapshot, replacing any with the same sequence number.</summary>
     private protected abstract Task StoreAsync(
         string persistenceId, SerializedSnapshot snapshot, CancellationToken cancellationToken);
@@ -86,6 +123,9 @@ public abstract class PreparedSnapshotStore : SqlSnapshotStore
 /// <param name="Identifier">The serializer id.</param>
 internal sealed record SerializedSnapshot(long SequenceNumber, long Created, byte[] State, string Manifest, int Identifier)
 {
+    public static SerializedSnapshot Read(DbDataReader row) => new(
+        row.GetInt64(0), row.GetInt64(1), row.GetFieldValue<byte[]>(2), row.IsDBNull(3) ? "" : row.GetString(3), row.GetInt32(4));
+
     public static SerializedSnapshot Serialize(
         SnapshotMetadata metadata, object snapshot, Akka.Serialization.Serialization serialization)
     {

@@ -1,5 +1,4 @@
 using Akka.Configuration;
-using Akka.Persistence;
 using Npgsql;
 using Webhook.Persistence.Journal;
 
@@ -27,14 +26,9 @@ public sealed class PostgreSqlSnapshotStore : PreparedSnapshotStore
     public PostgreSqlSnapshotStore(Config config)
         : base(config) => _recoveries = RecoveryPrefetcher.Get(Context.System);
 
-    protected override Task<SelectedSnapshot?> LoadAsync(
-        string persistenceId,
-        SnapshotSelectionCriteria criteria,
-        CancellationToken cancellationToken
-    ) =>
-        criteria.MaxSequenceNr == long.MaxValue && criteria.MaxTimeStamp == DateTime.MaxValue
-            ? LatestAsync(persistenceId, cancellationToken)
-            : base.LoadAsync(persistenceId, criteria, cancellationToken);
+    private protected override Task<SerializedSnapshot?> ReadLatestAsync(
+        string persistenceId, CancellationToken cancellationToken) =>
+        _recoveries.PrefetchAsync(persistenceId, cancellationToken);
 
     private protected override Task StoreAsync(
         string persistenceId, SerializedSnapshot snapshot, CancellationToken cancellationToken) =>
@@ -63,11 +57,4 @@ public sealed class PostgreSqlSnapshotStore : PreparedSnapshotStore
             cancellationToken);
 
     private static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
-
-    private async Task<SelectedSnapshot?> LatestAsync(string persistenceId, CancellationToken cancellationToken) =>
-        await _recoveries.PrefetchAsync(persistenceId, cancellationToken) is { } found
-            ? new SelectedSnapshot(
-                new SnapshotMetadata(persistenceId, found.SequenceNumber, new DateTime(found.Created, DateTimeKind.Utc)),
-                Serialization.Deserialize(found.State, found.Identifier, found.Manifest))
-            : null;
 }

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
 
@@ -114,6 +115,29 @@ public sealed class SqliteRewriteTests
             Assert.False(result.IsRejected);
             return result.Value;
         }
+    }
+
+    [Fact]
+    public async Task Erasure_reports_a_failed_rewrite_and_succeeds_once_the_file_is_free()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var erasure = ActivatorUtilities.CreateInstance<LearnerErasure>(node.Services, TimeSpan.FromMinutes(3));
+        var learner = new LearnerKey("sample@example.com", null);
+        await using var reader = node.Services.GetRequiredService<Database>().Connect();
+        await reader.ExecuteAsync("BEGIN");
+        await reader.ExecuteAsync<long>("PRAGMA schema_version");
+
+        var blocked = await erasure.RunAsync(learner, null, null, isDryRun: false, _ => Task.CompletedTask, default);
+
+        Assert.True(blocked.IsRejected);
+        Assert.Equal(CommandError.Unavailable, blocked.Rejection.Reason);
+        Assert.Contains("rewritten", blocked.Rejection.Detail, StringComparison.Ordinal);
+
+        await reader.ExecuteAsync("ROLLBACK");
+        var repeated = await erasure.RunAsync(learner, null, null, isDryRun: false, _ => Task.CompletedTask, default);
+
+        Assert.False(repeated.IsRejected);
+        Assert.Null(repeated.Value.Next);
     }
 
     private static async Task<bool> IsRunningAsync(ApiNode node, string id)

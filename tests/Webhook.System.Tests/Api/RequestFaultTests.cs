@@ -118,7 +118,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
         await _node.SendAsync("type-1", "event-1");
         await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/type-1");
         var description = (await _node.GetAsync("/openapi/v1.json")).GetProperty("components").GetProperty("schemas").GetProperty("ProblemDetails").GetProperty("properties");
-        Assert.True(description.TryGetProperty("field", out _));
+        Assert.All(["field", "code", "header", "rejection"], name => Assert.True(description.TryGetProperty(name, out _)));
         var published = description.GetProperty("type").GetProperty("description").GetString();
         var manual = Repository.Read("docs", "api.md");
         Assert.All(ProblemType.Descriptions.Keys, known => Assert.Contains($"`{known}`", published, StringComparison.Ordinal));

@@ -26,6 +26,12 @@ internal static class ProblemSchema
             Add("code", "`syntax-error` if a filter or transformation cannot be parsed. More codes may be added.");
             Add("header", "The name of the custom header that is invalid, if the field is `headers`.");
             Add("trace_id", "Identifies the request's trace.");
+            schema.Properties["rejection"] = new OpenApiSchema
+            {
+                Type = JsonSchemaType.Object,
+                AdditionalProperties = new OpenApiSchema(),
+                Description = "Why an event that was not found was rejected, in the format of the list of rejections.",
+            };
 
             void Add(string name, string description) =>
                 schema.Properties[name] = new OpenApiSchema { Type = JsonSchemaType.String, Description = description };

@@ -36,8 +36,9 @@ internal sealed class ExpressionLinter(string text)
     private static string? WordOf(MeteredExpression node) => node.Inner switch
     {
         JmesPathIdentifier identifier => identifier.Name,
-        JmesPathSubtractionExpression when WordOf(node.Operands[0]) is { } left && WordOf(node.Operands[1]) is { } right =>
-            $"{left}-{right}",
+        // A negation is a subtraction with one operand.
+        JmesPathSubtractionExpression when node.Operands is [var first, var second]
+            && WordOf(first) is { } left && WordOf(second) is { } right => $"{left}-{right}",
         _ => null,
     };
 

@@ -218,6 +218,16 @@ public class ExpressionAdviceTests
         Assert.True(PayloadFilter.Evaluate($"type({field.Name}) == '{type}'", SampleLesson.Payload).Value, field.Name);
     });
 
+    [Theory]
+    [InlineData("-score < `0`", true)]
+    [InlineData("score - -score > `0`", true)]
+    [InlineData("{penalty: -score, bonus: +score}", false)]
+    public void A_field_with_a_sign_gets_no_advice(string expression, bool isFilter)
+    {
+        Assert.NotNull(TransformationExpression.Parse(expression));
+        Assert.Null(ExpressionAdvice.For(expression, isFilter));
+    }
+
     [Fact]
     public void Any_text_gets_advice_or_none_but_never_an_exception()
     {
@@ -225,8 +235,9 @@ public class ExpressionAdviceTests
         [
             "lesson.id", "score", "user", "user.custom_fields.a", "completed_at", "x", "null", "@", "'a'", "''", "`1`", "`1e999`",
             "`[1, null]`", "`{}`", "`true`", "['a', x]", "{a: score}", "lower(x)", "contains(score, `1`)", "*", "[?@]", "7", "é",
+            "-score", "+x", "(score)", "[0]", "[1:]", "[]", "[*]", "sort_by(x, &-score)",
         ];
-        string[] joints = [" == ", " != ", " < ", " && ", " || ", " | ", ".", "-", " ", "", " == !", " = ", "'", "“"];
+        string[] joints = [" == ", " != ", " < ", " && ", " || ", " | ", ".", "-", " ", "", " == !", " = ", "'", "“", " * "];
         var random = Generators.CreateRandom(1);
         Assert.All(Enumerable.Range(0, 2_000), _ =>
         {

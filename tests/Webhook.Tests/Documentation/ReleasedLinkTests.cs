@@ -36,7 +36,7 @@ public sealed class ReleasedLinkTests
             "webhookoutboxincomplete", "webhookoutboxrecoveredevents", "webhookoutboxsilent", "webhookoutboxstuck",
             "webhookrelaydown", "webhookretentionoverdue", "webhookshardingstuck", "webhooksubscriptionsbehind",
             "webhooksubscriptionsmisconfigured", "webhooksubscriptionssuspended", "webhooksummarylagging",
-            "webhookundeliveredgrowing", "webhookdeduplicationmemoryfull", "webhooknoderestarting",
+            "webhookundeliveredgrowing", "webhookdeduplicationmemoryfull", "webhooknoderestarting", "webhookemailsfailing",
         ];
         Assert.Empty(anchors.Except(GetPage("monitoring.md").Anchors));
     }

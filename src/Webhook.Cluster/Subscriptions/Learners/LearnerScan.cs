@@ -149,6 +149,7 @@ public sealed record ScanPosition(string SubscriptionId, long Record, long Waits
     /// <summary>Parses the output of <see cref="ToString"/>. Returns null for invalid text.</summary>
     public static ScanPosition? Parse(string text) => text.Split(Separator) switch
     {
+        [{ Length: > 0 } id, ..] when Ids.CheckAnySubscriptionId(id) is not null => null,
         [var id, var number] when TryParse(number, out var record) => new ScanPosition(id, record),
         [var id, var number, var count] when TryParse(number, out var record) && TryParse(count, out var waits) =>
             new ScanPosition(id, record, waits),

@@ -13,6 +13,15 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
 {
     private const string Search = "/v1/learners/search";
 
+    [Theory]
+    [InlineData("a:1", true)]
+    [InlineData(":0", true)]
+    [InlineData("_operations:1:2:only", true)]
+    [InlineData("a\0:1", false)]
+    [InlineData("a b:1:2:only", false)]
+    public void A_cursor_is_valid_only_with_a_valid_subscription_id(string cursor, bool isValid) =>
+        Assert.Equal(isValid ? cursor : null, ScanPosition.Parse(cursor)?.ToString());
+
     [Fact]
     [SystemTest]
     public async Task An_email_address_finds_each_result_with_its_cause_until_the_learner_is_erased()

@@ -7,6 +7,8 @@ namespace Webhook.Delivery.Transformations;
 /// <summary>Finds comparisons whose result is the same for every event. Each method returns a warning, or null.</summary>
 internal static partial class ComparisonCheck
 {
+    private static readonly HashSet<string> Paths = [.. Shape.Event.Descendants.Select(field => field.Name)];
+
     /// <summary>The start of a timestamp in the payload's format, which sorts like the time itself.</summary>
     [GeneratedRegex(@"^(\d{4}(-\d\d(-\d\d(T[\d:.]*(Z|\+00:00)?)?)?)?)?$")]
     private static partial Regex TimestampPrefix { get; }
@@ -38,7 +40,7 @@ internal static partial class ComparisonCheck
         if (subject.Kind == ValueKind.List)
         {
             // A list may mix types or hold fields, so one item that can match is enough.
-            var warnings = subject.Items.Select(item => Compare(part, "==", item)).ToList();
+            var warnings = subject.Items.Select(item => Compare(part, "==", item));
             return warnings.Contains(null) ? null : warnings.FirstOrDefault();
         }
 
@@ -76,7 +78,7 @@ internal static partial class ComparisonCheck
 
     private static string DescribeConstants(Shape left, Shape right) =>
         $"{left.Name} and {right.Name} are both constants, so the result is the same for every event. "
-        + (Shape.Event.Descendants.Any(field => field.Name == left.ConstantText?.Split(".custom_fields")[0])
+        + (left.ConstantText?.Split(".custom_fields", 2) is [var path, ..] && Paths.Contains(path)
             ? $"Write the field without quotes: {left.ConstantText}."
             : "Write a field's name without quotes.");
 

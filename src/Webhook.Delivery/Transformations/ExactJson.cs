@@ -1,4 +1,6 @@
+using System.Buffers;
 using System.Globalization;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using DevLab.JmesPath.Utils;
 using Newtonsoft.Json.Linq;
@@ -14,6 +16,8 @@ internal static class ExactJson
     /// <summary>A double represents every integer below this value exactly.</summary>
     private const double ExactIntegerLimit = 1L << 53;
 
+    private static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
     static ExactJson()
     {
         // Give these shared tokens a parent. Json.NET moves a token without a parent into a result instead of copying it.
@@ -25,7 +29,46 @@ internal static class ExactJson
     /// </summary>
     public static JToken Read(JsonElement value) => new JArray(TokenOf(value))[0];
 
-    public static void Write(Utf8JsonWriter writer, JToken token)
+    /// <summary>Returns false, without writing the rest, once the JSON exceeds <paramref name="maxBytes"/>.</summary>
+    public static bool TryWrite(JToken token, long maxBytes, out ReadOnlyMemory<byte> json)
+    {
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, WriterOptions))
+        {
+            Write(writer, token, maxBytes);
+        }
+
+        json = buffer.WrittenMemory;
+        return json.Length <= maxBytes;
+    }
+
+    /// <summary>Returns null for anything but a number.</summary>
+    public static double? NumberOf(JToken? token) => (token as JValue)?.Value switch
+    {
+        long whole => whole,
+        double real => real,
+        _ => null,
+    };
+
+    /// <summary>Compares numbers by value, at any depth.</summary>
+    public static bool AreEqual(JToken left, JToken right) => (left, right) switch
+    {
+        ({ Type: JTokenType.Integer or JTokenType.Float }, { Type: JTokenType.Integer or JTokenType.Float })
+            when left.Type != right.Type => NumberOf(left) == NumberOf(right),
+        (JArray a, JArray b) => a.Count == b.Count && a.Zip(b, AreEqual).All(isEqual => isEqual),
+        (JObject a, JObject b) => a.Count == b.Count && a.Properties().All(p => b[p.Name] is { } v && AreEqual(p.Value, v)),
+        _ => JToken.DeepEquals(left, right),
+    };
+
+    /// <summary>A number's original text, or the shortest form of a computed number.</summary>
+    private static string TextOf(JValue number) => number.Annotation<NumberText>()?.Text ?? number.Value switch
+    {
+        long whole => whole.ToString(CultureInfo.InvariantCulture),
+        double real when double.IsFinite(real) => real.ToString(CultureInfo.InvariantCulture),
+        _ => throw new TransformationException("The result contains a number that is out of range."),
+    };
+
+    private static void Write(Utf8JsonWriter writer, JToken token, long maxBytes)
     {
         switch (token)
         {
@@ -34,7 +77,11 @@ internal static class ExactJson
                 foreach (var (name, value) in properties)
                 {
                     writer.WritePropertyName(name);
-                    Write(writer, value!);
+                    Write(writer, value!, maxBytes);
+                    if (IsFull())
+                    {
+                        break;
+                    }
                 }
 
                 writer.WriteEndObject();
@@ -43,7 +90,11 @@ internal static class ExactJson
                 writer.WriteStartArray();
                 foreach (var item in items)
                 {
-                    Write(writer, item);
+                    Write(writer, item, maxBytes);
+                    if (IsFull())
+                    {
+                        break;
+                    }
                 }
 
                 writer.WriteEndArray();
@@ -55,33 +106,15 @@ internal static class ExactJson
                 writer.WriteBooleanValue(value);
                 break;
             case JValue { Type: JTokenType.Integer or JTokenType.Float } number:
-                writer.WriteRawValue(TextOf(number));
+                writer.WriteRawValue(TextOf(number), skipInputValidation: true);
                 break;
             default:
                 writer.WriteStringValue(token.Value<string>());
                 break;
         }
+
+        bool IsFull() => writer.BytesCommitted + writer.BytesPending > maxBytes;
     }
-
-    /// <summary>Compares numbers by value, at any depth.</summary>
-    public static bool AreEqual(JToken left, JToken right) => (left, right) switch
-    {
-        ({ Type: JTokenType.Integer or JTokenType.Float }, { Type: JTokenType.Integer or JTokenType.Float })
-            when left.Type != right.Type => left.Value<double>() == right.Value<double>(),
-        (JArray a, JArray b) => a.Count == b.Count && a.Zip(b, AreEqual).All(isEqual => isEqual),
-        (JObject a, JObject b) => a.Count == b.Count && a.Properties().All(p => b[p.Name] is { } v && AreEqual(p.Value, v)),
-        _ => JToken.DeepEquals(left, right),
-    };
-
-    /// <summary>A number's original text, or the shortest form of a computed number.</summary>
-    public static string TextOf(JToken number) =>
-        number.Annotation<NumberText>()?.Text
-        ?? (
-            number.Value<double>() is var value && double.IsFinite(value)
-                ? number.Type == JTokenType.Integer
-                    ? number.Value<long>().ToString(CultureInfo.InvariantCulture)
-                    : JsonSerializer.Serialize(value)
-                : throw new TransformationException("The result contains a number that is out of range."));
 
     private static JToken TokenOf(JsonElement value)
     {

@@ -56,7 +56,7 @@ internal static partial class ExpressionAdvice
             @"`(?!(?:true|false|null)\s*`)\p{L}[^`]*`", text => Shape.Quote(text.Value[1..^1]),
             "Put text in single quotes. Backticks are for numbers, `true`, `false` and `null`."),
         new(
-            @"(?<=[._]u?id\s*[=!]=\s*)\d[\w-]*|(?<![\w.])\d+(?=[\d,\s]*\],\s*[\w.]*[._]u?id\s*\))", id => $"'{id}'",
+            @"(?<=[._]u?id\s*[=!]=\s*)\d[\w-]*|(?<![\w.])(?>\d+)(?=(?>[\d,\s]*)\],\s*[\w.]*[._]u?id\s*\))", id => $"'{id}'",
             "Put ids in single quotes, because they are text."),
         new(@"(?<![\w.])\d{4}-\d\d-\d\d[\w:.]*", date => $"'{date}'", "Put dates in single quotes."),
         new(
@@ -64,7 +64,7 @@ internal static partial class ExpressionAdvice
             text => text.Value.All(IsPathCharacter) ? text.Value : Shape.Quote(text.Value), "Put text in single quotes."),
         // The second lookahead skips indexes and slices.
         new(
-            @"(?<![\w.])(?!(?<=\[[\d:\s-]*)[\d:\s-]*\])(?<number>\d+(?:\.\d+)?)(?: ?%(?!\s*[\w`]))?",
+            @"(?<![\w.])(?!(?<=\[[\d:\s-]{0,40})[\d:\s-]{0,40}\])(?<number>\d+(?:\.\d+)?)(?: ?%(?!\s*[\w`]))?",
             number => $"`{number.Groups["number"]}`", "Put numbers in backticks."),
         new(@"(?<![\w""])(?>\w*[^\x00-\x7f]\w*)", QuoteName, NameAdvice),
         new("""'(?!(?>(?:\\.|[^'\\])*)')|"(?![^"]*")|`(?![^`]*`)""", null,
@@ -116,18 +116,7 @@ internal static partial class ExpressionAdvice
 
     private static bool IsPathCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '.';
 
-    private static bool IsValid(string expression)
-    {
-        try
-        {
-            TransformationExpression.Parse(expression);
-            return true;
-        }
-        catch (TransformationException)
-        {
-            return false;
-        }
-    }
+    private static bool IsValid(string expression) => TransformationExpression.TryParse(expression) is not null;
 
     /// <param name="pattern">Matches the mistake.</param>
     /// <param name="correct">Returns the replacement, or the match if it is correct. Null if there is no simple fix.</param>

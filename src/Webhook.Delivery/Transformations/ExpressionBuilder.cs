@@ -4,8 +4,8 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using DevLab.JmesPath;
 using DevLab.JmesPath.Expressions;
-using DevLab.JmesPath.Interop;
 using Newtonsoft.Json.Linq;
+using Webhook.Domain;
 
 namespace Webhook.Delivery.Transformations;
 
@@ -17,7 +17,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
     private readonly string _text;
     private readonly WorkMeter _meter = new();
     private readonly TransformedEvent _event = new();
-    private readonly IFunctionRepository _functions;
+    private readonly TransformationFunctions _functions;
     private readonly Stack<MeteredExpression> _parts = new();
 
     /// <summary>The items of each list, object or function call that is still being parsed.</summary>
@@ -36,6 +36,11 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
     /// <exception cref="TransformationException">The expression is invalid or unsupported.</exception>
     public static TransformationExpression Build(string text)
     {
+        if (SettingsRules.CheckTransformation(text) is { } tooLong)
+        {
+            throw new TransformationException(tooLong.Detail);
+        }
+
         var builder = new ExpressionBuilder(text);
         try
         {
@@ -59,7 +64,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
     {
     }
 
-    public void OnIdentifier(string name) => Push(new JmesPathIdentifier(name));
+    public void OnIdentifier(string name) => Push(new JmesPathIdentifier(name)).NameCost = name.Length / WorkMeter.HashedPerUnit;
 
     public void OnLiteralString(string literal)
     {
@@ -113,41 +118,52 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
     public void OnComparisonLesserOrEqual() =>
         Order("<=", static (left, right) => new JmesPathLessThanOrEqualOperator(left, right));
 
-    public void OnArithmeticUnaryPlus() => Wrap(static part => new JmesPathUnaryPlusExpression(part));
+    public void OnArithmeticUnaryPlus() => Wrap(part => new Arithmetic(null, "+", part, _meter));
 
-    public void OnArithmeticUnaryMinus() => Wrap(static part => new JmesPathUnaryMinusExpression(part));
+    public void OnArithmeticUnaryMinus() => Wrap(part => new Arithmetic(null, "-", part, _meter));
 
-    public void OnArithmeticAddition() => Join(static (left, right) => new JmesPathAdditionExpression(left, right));
+    public void OnArithmeticAddition() => Calculate("+");
 
-    public void OnArithmeticSubtraction() => Join(static (left, right) => new JmesPathSubtractionExpression(left, right));
+    public void OnArithmeticSubtraction() => Calculate("-");
 
-    public void OnArithmeticMultiplication() => Join(static (left, right) => new JmesPathMultiplicationExpression(left, right));
+    public void OnArithmeticMultiplication() => Calculate("*");
 
-    public void OnArithmeticDivision() => Join(static (left, right) => new JmesPathDivisionExpression(left, right));
+    public void OnArithmeticDivision() => Calculate("/");
 
-    public void OnArithmeticModulo() => Join(static (left, right) => new JmesPathModuloExpression(left, right));
+    public void OnArithmeticModulo() => Calculate("%");
 
-    public void OnArithmeticIntegerDivision() => Join(static (left, right) => new JmesPathIntegerDivisionExpression(left, right));
+    public void OnArithmeticIntegerDivision() => Calculate("//");
 
-    public void OnSubExpression() => Join(static (left, right) => new JmesPathSubExpression(left, right));
+    public void OnSubExpression() => Join(static (left, right) => new PathStep(left, right));
 
-    public void OnPipeExpression() => Join(static (left, right) => new JmesPathPipeExpression(left, right));
+    public void OnPipeExpression()
+    {
+        Join(static (left, right) => new JmesPathPipeExpression(left, right));
 
-    public void OnIndexExpression() => Join(static (left, right) => new JmesPathIndexExpression(left, right));
+        // Like f(list[?condition]), list[?condition] | f(@) has a result even if no item meets the condition.
+        var pipe = _parts.Peek();
+        if (pipe.Operands is [var input, var output] && SelectsItems(input)
+            && FirstStepOf(output) is FunctionCall or JmesPathMultiSelectHash or JmesPathMultiSelectList)
+        {
+            pipe.IsConditional = output.IsConditional;
+        }
+    }
+
+    public void OnIndexExpression() => Join(static (left, right) => new PathStep(left, right));
 
     public void OnIndex(int index) => Push(new JmesPathIndex(index));
 
     public void OnSliceExpression(int? start, int? stop, int? step) => Push(step == 0
         ? throw new TransformationException("The step of a slice cannot be 0.", PositionOf(":0"))
-        : new JmesPathSliceProjection(start, stop, step));
+        : new Slice(start, stop, step ?? 1, _meter));
 
     public void OnFilterProjection() => Wrap(static part => new JmesPathFilterProjection(part));
 
-    public void OnFlattenProjection() => Push(new JmesPathFlattenProjection());
+    public void OnFlattenProjection() => Push(new Wildcard(flattens: true, _meter));
 
     public void OnHashWildcardProjection() => Push(new JmesPathHashWildcardProjection());
 
-    public void OnListWildcardProjection() => Push(new JmesPathListWildcardProjection());
+    public void OnListWildcardProjection() => Push(new Wildcard(flattens: false, _meter));
 
     public void PushMultiSelectHash() => _items.Push([]);
 
@@ -168,6 +184,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         var items = _items.Pop();
         var hash = new JmesPathMultiSelectHash(items.ToDictionary(item => item.Name, item => (JmesPathExpression)item.Value));
         Push(hash, [.. items.Select(item => item.Value)]).Keys = [.. items.Select(item => item.Name)];
+        _parts.Peek().NameCost = items.Sum(item => item.Name.Length / WorkMeter.HashedPerUnit);
     }
 
     public void PushMultiSelectList() => _items.Push([]);
@@ -199,7 +216,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         MeteredExpression[] arguments = [.. _items.Pop().Select(item => item.Value)];
         try
         {
-            Push(new JmesPathFunctionExpression(_functions, name, arguments), arguments).Name = name;
+            Push(new FunctionCall(_functions, name, arguments), arguments).Name = name;
             _parts.Peek().IsCopied = true;
         }
         catch (Exception e) when (e is not TransformationException)
@@ -207,6 +224,19 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
             throw new TransformationException($"Invalid arguments for the function {name}.", PositionOf($"{name}("), e);
         }
     }
+
+    /// <summary>Whether the node gives a list of the items that meet a condition.</summary>
+    private static bool SelectsItems(MeteredExpression node) => node.Inner switch
+    {
+        JmesPathFilterProjection => true,
+        PathStep => node.Operands.Any(SelectsItems),
+        JmesPathPipeExpression when FirstStepOf(node.Operands[1]) is JmesPathProjection => node.Operands.Any(SelectsItems),
+        JmesPathPipeExpression => SelectsItems(node.Operands[1]),
+        _ => false,
+    };
+
+    private static JmesPathExpression FirstStepOf(MeteredExpression node) =>
+        node.Inner is PathStep ? FirstStepOf(node.Operands[0]) : node.Inner;
 
     private MeteredExpression Push(JmesPathExpression part, params MeteredExpression[] inner)
     {
@@ -249,6 +279,8 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         _parts.Peek().IsConditional = left.IsConditional || right.IsConditional;
     }
 
+    private void Calculate(string symbol) => Join((left, right) => new Arithmetic(left, symbol, right, _meter));
+
     private void Compare(string comparator, Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build)
     {
         var right = PopCopied();
@@ -279,27 +311,4 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         new($"{what} is not supported. Use standard JMESPath, as specified at jmespath.org.", PositionOf(text));
 
     private int? PositionOf(string text) => _text.IndexOf(text, StringComparison.Ordinal) is >= 0 and var at ? at + 1 : null;
-
-    /// <summary><c>==</c> or <c>!=</c>. For the library, the 85.0 that <c>avg()</c> returns differs from 85.</summary>
-    private sealed class Equality(JmesPathExpression left, JmesPathExpression right, bool expected) : JmesPathExpression
-    {
-        protected override JmesPathArgument Transform(JToken json) =>
-            ExactJson.AreEqual(left.Transform(json).AsJToken(), right.Transform(json).AsJToken()) == expected
-                ? JmesPathArgument.True
-                : JmesPathArgument.False;
-
-        protected override string Format() => $"{left} {(expected ? "==" : "!=")} {right}";
-    }
-
-    /// <summary>
-    /// An operand of <c>&lt;</c>, <c>&lt;=</c>, <c>&gt;</c> or <c>&gt;=</c>. Ordering null must give null, but the library orders
-    /// it like a string. It does give null for a Boolean, so null is passed as one.
-    /// </summary>
-    private sealed class OrderedOperand(JmesPathExpression operand) : JmesPathExpression
-    {
-        protected override JmesPathArgument Transform(JToken json) =>
-            operand.Transform(json).AsJToken() is { Type: not JTokenType.Null } value ? value : JmesPathArgument.False;
-
-        protected override string Format() => operand.ToString();
-    }
 }

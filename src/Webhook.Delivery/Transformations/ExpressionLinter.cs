@@ -12,7 +12,15 @@ internal sealed class ExpressionLinter(string text)
 {
     private const int MaxWarnings = 3;
 
+    private const int MaxWarningLength = 400;
+
+    /// <summary>
+    /// Bounds the comparisons, list items and fields that are examined. A pipe that repeats <c>@</c> doubles them at each step.
+    /// </summary>
+    private const int MaxSteps = 4_000;
+
     private readonly List<string> _warnings = [];
+    private long _steps;
 
     /// <summary>Where a value stands, which decides what an unknown name or a constant probably means.</summary>
     private enum Role
@@ -29,6 +37,11 @@ internal sealed class ExpressionLinter(string text)
         var linter = new ExpressionLinter(expression);
         linter.Visit(TransformationExpression.Parse(expression).Root, Shape.Event, isFilter ? Role.Condition : Role.Value);
         var warnings = linter._warnings.Distinct(StringComparer.Ordinal).Take(MaxWarnings).ToList();
+        if (linter._steps > MaxSteps)
+        {
+            warnings.Add("The expression is so complex that we could not check everything. Test it with the preview.");
+        }
+
         return warnings.Count > 0 ? string.Join(' ', warnings) : null;
     }
 
@@ -37,7 +50,7 @@ internal sealed class ExpressionLinter(string text)
     {
         JmesPathIdentifier identifier => identifier.Name,
         // A negation is a subtraction with one operand.
-        JmesPathSubtractionExpression when node.Operands is [var first, var second]
+        Arithmetic { Symbol: "-" } when node.Operands is [var first, var second]
             && WordOf(first) is { } left && WordOf(second) is { } right => $"{left}-{right}",
         _ => null,
     };
@@ -46,9 +59,13 @@ internal sealed class ExpressionLinter(string text)
     {
         "contains" or "starts_with" or "ends_with" or "is_test" => ValueKind.Boolean,
         "abs" or "avg" or "ceil" or "floor" or "length" or "sum" or "to_number" => ValueKind.Number,
-        "event_id" or "event_uuid" or "join" or "lower" or "to_string" or "trim" or "type" or "upper" => ValueKind.Text,
+        "event_id" or "event_uuid" or "join" or "lower" or "to_string" or "type" or "upper" => ValueKind.Text,
+        "trim" or "trim_left" or "trim_right" => ValueKind.Text,
         _ => ValueKind.Unknown,
     };
+
+    /// <summary>Shortens a name that becomes part of another, so that names cannot double at each step of a pipe.</summary>
+    private static string ShortName(Shape shape) => Truncation.Shorten(shape.Name, 100);
 
     private Shape Visit(MeteredExpression node, Shape current, Role role = Role.Value)
     {
@@ -59,7 +76,7 @@ internal sealed class ExpressionLinter(string text)
         {
             case JmesPathIdentifier identifier:
                 return Select(current, identifier.Name, role);
-            case JmesPathSubtractionExpression when WordOf(node) is { } word && current.Fields is { } fields
+            case Arithmetic { Symbol: "-" } when WordOf(node) is { } word && current.Fields is { } fields
                 && !word.Split('-').All(fields.ContainsKey):
                 return Select(current, word, role);
             case JmesPathLiteral literal:
@@ -68,7 +85,7 @@ internal sealed class ExpressionLinter(string text)
                 return Shape.FromConstant(new JValue(node.Name));
             case JmesPathCurrentNodeExpression:
                 return current;
-            case JmesPathSubExpression or JmesPathIndexExpression or JmesPathPipeExpression:
+            case PathStep or JmesPathPipeExpression:
                 return VisitChain(node, current);
             case JmesPathIndex or JmesPathProjection:
                 return VisitProjection(node, current);
@@ -86,14 +103,13 @@ internal sealed class ExpressionLinter(string text)
             case JmesPathFunctionExpression:
                 return VisitFunction(node, current);
             case JmesPathNotExpression:
-                return Shape.Condition with { Name = $"!{Visit(operands[0], current).Name}", Operator = "!" };
+                return Shape.Condition with { Name = $"!{ShortName(Visit(operands[0], current))}", Operator = "!" };
             case JmesPathAndExpression or JmesPathOrExpression:
                 return VisitJunction(node, current, role);
-            case var _ when node.Name is { } comparator:
-                return VisitComparison(node, comparator, current);
+            case Arithmetic arithmetic:
+                return VisitArithmetic(node, arithmetic.Symbol, current);
             default:
-                Array.ForEach(operands, operand => Visit(operand, current));
-                return new Shape(ValueKind.Number, "the calculation");
+                return VisitComparison(node, node.Name!, current);
         }
     }
 
@@ -136,18 +152,41 @@ internal sealed class ExpressionLinter(string text)
         var function = node.Name!;
         var arguments = node.Operands
             .Select((argument, i) => Visit(argument, current, i > 0 ? Role.MaybeText : Role.Value)).ToList();
-        if (function is "contains" or "starts_with" or "ends_with" && arguments is [var subject, var part])
+        if (function is "contains" or "starts_with" or "ends_with" && arguments is [var subject, var part]
+            && TrySpend(subject.Items.Count))
         {
             Warn(ComparisonCheck.Search(function, subject, part));
         }
 
-        var name = $"{function}({string.Join(", ", arguments.Select(argument => argument.Name))})";
+        var name = $"{function}({string.Join(", ", arguments.Select(ShortName))})";
         return new Shape(KindOf(function), name);
+    }
+
+    private Shape VisitArithmetic(MeteredExpression node, string symbol, Shape current)
+    {
+        var operands = Array.ConvertAll(node.Operands, operand => Visit(operand, current));
+        if (Array.Find(operands, operand => operand.Kind == ValueKind.Text) is not { } operand)
+        {
+            return new Shape(ValueKind.Number, "the calculation");
+        }
+
+        if (symbol == "+" && operands.Length == 2)
+        {
+            Warn("+ adds only numbers, so with text the result is always null. Combine text with join(), as in "
+                + "join('', [user.name, ' completed ', lesson.title]), or convert it with to_number().");
+        }
+        else
+        {
+            Warn($"{ShortName(operand)} is text, so a calculation with it is always null. "
+                + (operand.IsDate ? "Dates can only be compared." : "Convert it with to_number()."));
+        }
+
+        return Shape.Unknown;
     }
 
     private Shape VisitComparison(MeteredExpression node, string comparator, Shape current)
     {
-        var isReversed = node.Operands[1].Inner is JmesPathSubExpression;
+        var isReversed = node.Operands[1].Inner is PathStep;
         var left = Visit(node.Operands[0], current, isReversed ? Role.MaybeText : Role.Value);
         var takesText = left.Constant is null && (left.Kind != ValueKind.Number || node.Operands[1].Inner is JmesPathIdentifier);
         var right = Visit(node.Operands[1], current, takesText ? Role.MaybeText : Role.Value);
@@ -178,10 +217,17 @@ internal sealed class ExpressionLinter(string text)
         {
             // A default such as `0` keeps a score within its range.
             var isDefault = junction == "||" && left.Max is { } max && right.Constant?.Value<double>() <= max;
-            return isDefault ? left with { IsPath = false } : new Shape(left.Kind, $"{left.Name} {junction} {right.Name}");
+            return isDefault
+                ? left with { IsPath = false }
+                : new Shape(left.Kind, $"{ShortName(left)} {junction} {ShortName(right)}");
         }
 
         var (before, after) = (TestsOf(left), TestsOf(right));
+        if (!TrySpend((long)before.Count * after.Count))
+        {
+            return Shape.Condition;
+        }
+
         Warn(before.SelectMany(first => after.Select(second => ComparisonCheck.Join(first, junction, second)))
             .FirstOrDefault(warning => warning is not null));
         return Shape.Condition with { Operator = junction, Tests = [.. before, .. after] };
@@ -232,7 +278,8 @@ internal sealed class ExpressionLinter(string text)
         }
 
         var missing = $"There is no field {(parent.IsPath ? $"{parent.Name}." : "")}{name}.";
-        var path = FieldSuggestion.Find(parent, name);
+        var candidates = parent.Descendants.Concat(Shape.Event.Descendants).TakeWhile(_ => TrySpend(1));
+        var path = FieldSuggestion.Find(candidates, name);
         var suggestion = path is null ? "" : $" Did you mean {path}?";
         if (role == Role.MaybeText)
         {
@@ -250,11 +297,17 @@ internal sealed class ExpressionLinter(string text)
         return missing + suggestion + (parent.IsPath && !path.StartsWith(parent.Name, StringComparison.Ordinal) ? fields : "");
     }
 
+    private bool TrySpend(long steps)
+    {
+        _steps += steps;
+        return _steps <= MaxSteps;
+    }
+
     private void Warn(string? warning)
     {
         if (warning is not null)
         {
-            _warnings.Add(Truncation.Shorten(warning, 400));
+            _warnings.Add(Truncation.Shorten(warning, MaxWarningLength));
         }
     }
 }

@@ -5,11 +5,11 @@ namespace Webhook.Delivery.Transformations;
 /// <summary>Finds the payload's field that a wrong name probably means.</summary>
 internal static class FieldSuggestion
 {
-    /// <summary>Returns the path of the most similar field, preferring those of <paramref name="parent"/>; or null.</summary>
-    public static string? Find(Shape parent, string name)
+    /// <summary>Returns the path of the most similar field, preferring earlier candidates; or null.</summary>
+    public static string? Find(IEnumerable<Shape> candidates, string name)
     {
         var typed = Letters(name);
-        var fields = parent.Descendants.Concat(Shape.Event.Descendants).Where(field => field.Schema is not null)
+        var fields = candidates.Where(field => field.Schema is not null)
             .Select(field => (Path: field.Name, Spellings: new[] { Letters(field.Schema!.Name), Letters(field.Name) })).ToList();
         Predicate<string>[] likenesses =
         [

@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text.Json;
 using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
@@ -35,10 +33,7 @@ public static class PayloadTransformer
         {
             var body = TransformationExpression.Parse(expression)
                 .Evaluate(payload, subscriptionId, eventId, isTest, WorkMeter.TransformationBudget, ToBody);
-            return body.Length <= MaxBodyBytes
-                ? new TransformedPayload(body, null, null)
-                : new TransformedPayload(
-                    default, $"The result is {body.Length} bytes; the limit is {MaxBodyBytes}. Select fewer fields.", null);
+            return new TransformedPayload(body, null, null);
         }
         catch (TransformationException e)
         {
@@ -46,18 +41,42 @@ public static class PayloadTransformer
         }
     }
 
-    /// <summary>Whether the expression is valid, but has no useful result for events that do not meet a condition.</summary>
-    public static bool ActsAsFilter(string expression)
+    /// <summary>
+    /// Counts the events for which the expression fails. They share one budget, because an editor asks after each keystroke. An
+    /// event that needs more than its share stays unchecked.
+    /// </summary>
+    public static (int Failed, int Unchecked) CountFailures(
+        string expression, IReadOnlyCollection<(string Id, ReadOnlyMemory<byte> Payload)> events, string subscriptionId)
     {
-        try
+        if (TransformationExpression.TryParse(expression) is not { } parsed)
         {
-            return TransformationExpression.Parse(expression).Root.IsConditional;
+            return (events.Count, 0);
         }
-        catch (TransformationException)
+
+        var counts = (Failed: 0, Unchecked: 0);
+        foreach (var (id, payload) in events)
         {
-            return false;
+            try
+            {
+                var share = WorkMeter.TransformationBudget / events.Count;
+                parsed.Evaluate(payload, subscriptionId, id, isTest: false, share, ToBody);
+            }
+            catch (TransformationException e) when (e.IsOverBudget)
+            {
+                counts.Unchecked++;
+            }
+            catch (TransformationException)
+            {
+                counts.Failed++;
+            }
         }
+
+        return counts;
     }
+
+    /// <summary>Whether the expression is valid, but has no useful result for events that do not meet a condition.</summary>
+    public static bool ActsAsFilter(string expression) =>
+        TransformationExpression.TryParse(expression) is { Root.IsConditional: true };
 
     private static ReadOnlyMemory<byte> ToBody(JToken result)
     {
@@ -68,12 +87,8 @@ public static class PayloadTransformer
                 + "use the filter setting instead.");
         }
 
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer, TransformationExpression.WriterOptions))
-        {
-            ExactJson.Write(writer, result);
-        }
-
-        return buffer.WrittenMemory;
+        return ExactJson.TryWrite(result, MaxBodyBytes, out var body)
+            ? body
+            : throw new TransformationException($"The result exceeds the limit of {MaxBodyBytes} bytes. Select fewer fields.");
     }
 }

@@ -1,8 +1,8 @@
 using System.Runtime.CompilerServices;
-using System.Text.Encodings.Web;
 using System.Text.Json;
 using DevLab.JmesPath.Expressions;
 using Newtonsoft.Json.Linq;
+using Webhook.Domain;
 
 namespace Webhook.Delivery.Transformations;
 
@@ -12,8 +12,6 @@ namespace Webhook.Delivery.Transformations;
 /// <param name="current">Passes the current event to the custom functions.</param>
 internal sealed class TransformationExpression(MeteredExpression expression, WorkMeter meter, TransformedEvent current)
 {
-    public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
     /// <summary>
     /// Parsed expressions, keyed by the string instance in a subscription's settings. Each is parsed once, and garbage-collected
     /// with those settings.
@@ -26,6 +24,19 @@ internal sealed class TransformationExpression(MeteredExpression expression, Wor
 
     /// <exception cref="TransformationException">The expression is invalid or unsupported.</exception>
     public static TransformationExpression Parse(string text) => Parsed.GetValue(text, ExpressionBuilder.Build);
+
+    /// <summary>Returns null if the expression is invalid or unsupported.</summary>
+    public static TransformationExpression? TryParse(string text)
+    {
+        try
+        {
+            return Parse(text);
+        }
+        catch (TransformationException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>
     /// Passes the result to <paramref name="read"/>. <paramref name="eventId"/> is null for the sample, which counts as a test.
@@ -40,8 +51,7 @@ internal sealed class TransformationExpression(MeteredExpression expression, Wor
             lock (_gate)
             {
                 meter.Restart(budget);
-                (current.SubscriptionId, current.Id) = (subscriptionId, eventId ?? "test-1");
-                current.IsTest = isTest || eventId is null;
+                current.Set(subscriptionId, eventId ?? "test-1", isTest || eventId is null);
                 return read(expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken());
             }
         }
@@ -58,6 +68,8 @@ internal sealed class TransformationException(string message, int? position = nu
 {
     public int? Position => position;
 
+    public bool IsOverBudget { get; init; }
+
     /// <summary>The message with the library's message, which can quote the payload. Never store or log it.</summary>
-    public string PreviewMessage => $"{Message} {InnerException?.Message}".TrimEnd();
+    public string PreviewMessage => $"{Message} {Truncation.Shorten(InnerException?.Message ?? "", 400)}".TrimEnd();
 }

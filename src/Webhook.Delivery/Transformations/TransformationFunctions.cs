@@ -1,8 +1,7 @@
-using System.Text;
-using System.Text.Json;
 using DevLab.JmesPath.Functions;
 using DevLab.JmesPath.Interop;
 using DevLab.JmesPath.Utils;
+using Newtonsoft.Json;
 using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
@@ -10,45 +9,81 @@ namespace Webhook.Delivery.Transformations;
 /// <summary>Metadata of the event being transformed, for the custom functions.</summary>
 internal sealed class TransformedEvent
 {
-    public string SubscriptionId { get; set; } = "";
+    private string _subscriptionId = "";
+    private string? _uuid;
 
-    public string Id { get; set; } = "";
+    public string Id { get; private set; } = "";
 
-    public bool IsTest { get; set; }
+    public bool IsTest { get; private set; }
+
+    /// <summary>Computed once, because a hash costs more than a call is charged.</summary>
+    public string Uuid => _uuid ??= EventUuid.Create(_subscriptionId, Id).ToString();
+
+    public void Set(string subscriptionId, string id, bool isTest)
+    {
+        _subscriptionId = subscriptionId;
+        _uuid = null;
+        Id = id;
+        IsTest = isTest;
+    }
 }
 
 /// <summary>
-/// The functions available to expressions: all standard JMESPath functions, the library's extensions whose cost is bounded by the
-/// size of their arguments, and our own <c>event_id()</c>, <c>event_uuid()</c> and <c>is_test()</c>.
+/// The functions available to expressions. A call is charged for the size of its arguments and its result, so a function that
+/// does more work than that must charge it first.
 /// </summary>
-internal sealed class TransformationFunctions : IFunctionRepository
+internal sealed class TransformationFunctions(WorkMeter meter, TransformedEvent current) : IFunctionRepository
 {
-    private static readonly HashSet<string> Excluded = ["pad_left", "pad_right", "replace", "split", "find_first", "find_last"];
+    private readonly Dictionary<string, JmesPathFunction> _allowed = new JmesPathFunction[]
+    {
+        new AvgFunction(),
+        new CeilFunction(),
+        new EndsWithFunction(),
+        new FloorFunction(),
+        new FromItemsFunction(),
+        new ItemsFunction(),
+        new KeysFunction(),
+        new LowerFunction(),
+        new MapFunction(),
+        new NotNullFunction(),
+        new StartsWithFunction(),
+        new SumFunction(),
+        new ToArrayFunction(),
+        new TypeFunction(),
+        new UpperFunction(),
+        new ValuesFunction(),
+        new ZipFunction(),
 
-    private readonly JmesPathFunctionFactory _all = JmesPathFunctionFactory.Create();
+        new Abs(),
+        new GroupBy(),
+        new Merge(),
+        new Ordered("sort", byExpression: false, static items => new JArray(items)),
+        new Ordered("sort_by", byExpression: true, static items => new JArray(items)),
+        new Ordered("min", byExpression: false, First),
+        new Ordered("min_by", byExpression: true, First),
+        new Ordered("max", byExpression: false, Last),
+        new Ordered("max_by", byExpression: true, Last),
 
-    public TransformationFunctions(WorkMeter meter, TransformedEvent current) => _all
-        .Register("event_id", new Metadata("event_id", () => new JValue(current.Id)))
-        .Register(
-            "event_uuid", new Metadata("event_uuid", () => new JValue($"{EventUuid.Create(current.SubscriptionId, current.Id)}")))
-        .Register("is_test", new Metadata("is_test", () => new JValue(current.IsTest)))
-        .Register("join", new Join(meter))
-        .Register("contains", new Contains(meter))
-        .Register("merge", new Merge())
-        .Register("to_string", new Text())
-        .Register("to_number", new Number())
-        .Register("sort", new Ordered("sort", byExpression: false, static items => new JArray(items)))
-        .Register("sort_by", new Ordered("sort_by", byExpression: true, static items => new JArray(items)))
-        .Register("min", new Ordered("min", byExpression: false, First))
-        .Register("min_by", new Ordered("min_by", byExpression: true, First))
-        .Register("max", new Ordered("max", byExpression: false, Last))
-        .Register("max_by", new Ordered("max_by", byExpression: true, Last));
+        new TextFunctions.Contains(meter),
+        new TextFunctions.Join(meter),
+        new TextFunctions.Length(),
+        new TextFunctions.Reverse(),
+        new TextFunctions.ToNumber(),
+        new TextFunctions.ToText(meter),
+        new TextFunctions.Trim("trim", trimsStart: true, trimsEnd: true),
+        new TextFunctions.Trim("trim_left", trimsStart: true, trimsEnd: false),
+        new TextFunctions.Trim("trim_right", trimsStart: false, trimsEnd: true),
 
-    public IEnumerable<string> Names => _all.Names.Where(name => !Excluded.Contains(name));
+        new Metadata("event_id", () => new JValue(current.Id)),
+        new Metadata("event_uuid", () => new JValue(current.Uuid)),
+        new Metadata("is_test", () => new JValue(current.IsTest)),
+    }.ToDictionary(function => function.Name);
 
-    public JmesPathFunction this[string name] => _all[name];
+    public IEnumerable<string> Names => _allowed.Keys;
 
-    bool IFunctionRepository.Contains(string name) => _all.Contains(name) && !Excluded.Contains(name);
+    public JmesPathFunction this[string name] => _allowed[name];
+
+    public bool Contains(string name) => _allowed.ContainsKey(name);
 
     private static JToken First(IEnumerable<JToken> items) => items.FirstOrDefault() ?? JTokens.Null;
 
@@ -78,40 +113,10 @@ internal sealed class TransformationFunctions : IFunctionRepository
             var items = ((JArray)args[0].Token)
                 .Select(item => (Item: item, Key: byExpression ? args[1].Expression.Transform(item).AsJToken() : item)).ToList();
             return items.TrueForAll(item => item.Key.Type is JTokenType.Integer or JTokenType.Float)
-                    ? pick(items.OrderBy(item => item.Key.Value<double>()).Select(item => item.Item))
+                    ? pick(items.OrderBy(item => (double)item.Key).Select(item => item.Item))
                 : items.TrueForAll(item => item.Key.Type == JTokenType.String)
                     ? pick(items.OrderBy(item => item.Key.Value<string>(), StringComparer.Ordinal).Select(item => item.Item))
                 : throw new TransformationException($"The function {Name} requires all numbers or all strings.");
-        }
-    }
-
-    private sealed class Join(WorkMeter meter) : JoinFunction
-    {
-        public override JToken Execute(params JmesPathFunctionArgument[] args)
-        {
-            meter.Charge((long)args[0].Token.Value<string>()!.Length * ((JArray)args[1].Token).Count);
-            return base.Execute(args);
-        }
-    }
-
-    private sealed class Contains(WorkMeter meter) : ContainsFunction
-    {
-        public override JToken Execute(params JmesPathFunctionArgument[] args)
-        {
-            if (args[0].Token is JArray items)
-            {
-                return new JValue(items.Any(item => ExactJson.AreEqual(item, args[1].Token)));
-            }
-
-            // The library's contains() finds a number's digits in a string, which the JMESPath specification does not allow.
-            if (args[1].Token.Type != JTokenType.String)
-            {
-                return new JValue(false);
-            }
-
-            var (text, part) = (args[0].Token.Value<string>()!, args[1].Token.Value<string>()!);
-            meter.Charge((long)text.Length * part.Length / 64);
-            return new JValue(text.Contains(part, StringComparison.Ordinal));
         }
     }
 
@@ -135,47 +140,38 @@ internal sealed class TransformationFunctions : IFunctionRepository
         }
     }
 
-    /// <summary><c>to_string()</c>, preserving the original text of numbers.</summary>
-    private sealed class Text : ToStringFunction
+    /// <summary>The library's <c>abs()</c> fails for integers beyond 32 bits.</summary>
+    private sealed class Abs : AbsFunction
     {
-        public override JToken Execute(params JmesPathFunctionArgument[] args)
-        {
-            if (args[0].Token.Type == JTokenType.String)
-            {
-                return args[0].Token;
-            }
-
-            using var buffer = new MemoryStream();
-            using (var writer = new Utf8JsonWriter(buffer, TransformationExpression.WriterOptions))
-            {
-                ExactJson.Write(writer, args[0].Token);
-            }
-
-            return new JValue(Encoding.UTF8.GetString(buffer.GetBuffer(), 0, (int)buffer.Length));
-        }
+        public override JToken Execute(params JmesPathFunctionArgument[] args) =>
+            args[0].Token is JValue { Value: long whole and not long.MinValue }
+                ? new JValue(Math.Abs(whole))
+                : new JValue(Math.Abs((double)args[0].Token));
     }
 
-    /// <summary><c>to_number()</c>, preserving the number's text from the string.</summary>
-    private sealed class Number : ToNumberFunction
+    /// <summary>The library's error for a key that is not text indents that key, which can take a hundred megabytes.</summary>
+    private sealed class GroupBy : GroupByFunction
     {
         public override JToken Execute(params JmesPathFunctionArgument[] args)
         {
-            if (args[0].Token.Type != JTokenType.String)
+            var groups = new JObject();
+            foreach (var item in (JArray)args[0].Token)
             {
-                return base.Execute(args);
+                var key = args[1].Expression.Transform(item).AsJToken();
+                if (key is JValue { Value: string name })
+                {
+                    groups[name] ??= new JArray();
+                    ((JArray)groups[name]!).Add(item);
+                }
+                else if (key != JTokens.Null)
+                {
+                    throw new TransformationException(
+                        "The function group_by requires keys that are text.",
+                        cause: new ArgumentException($"One key is {key.ToString(Formatting.None)}."));
+                }
             }
 
-            try
-            {
-                using var number = JsonDocument.Parse(args[0].Token.Value<string>()!);
-                return number.RootElement.ValueKind == JsonValueKind.Number
-                    ? ExactJson.Read(number.RootElement)
-                    : JValue.CreateNull();
-            }
-            catch (JsonException)
-            {
-                return JValue.CreateNull();
-            }
+            return groups;
         }
     }
 }

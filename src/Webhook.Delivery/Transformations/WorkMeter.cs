@@ -9,30 +9,38 @@ namespace Webhook.Delivery.Transformations;
 /// </summary>
 internal sealed class WorkMeter
 {
-    /// <summary>The budget per evaluation: roughly 50 ms of CPU time and 50 MB of allocations.</summary>
+    /// <summary>The budget per evaluation. <c>docs/limits.md</c> has the CPU time that it allows.</summary>
     public const long TransformationBudget = 4_000_000;
 
     /// <summary>A filter runs in the subscription's actor, and delays the sender's receipt.</summary>
     public const long FilterBudget = TransformationBudget / 100;
 
+    /// <summary>How many characters a vectorized search passes for one unit of work.</summary>
+    public const int SearchedPerUnit = 64;
+
+    /// <summary>How many characters of a field's name are hashed for one unit of work.</summary>
+    public const int HashedPerUnit = 16;
+
     /// <summary>The fixed cost charged for each JSON value, in addition to the length of its text.</summary>
-    private const int ValueCost = 8;
+    public const int ValueCost = 8;
 
     /// <summary>Deeper nesting could overflow the stack and crash the process.</summary>
     private const int MaxDepth = 100;
 
-    private long _remaining;
+    public long Remaining { get; private set; }
 
-    public void Restart(long budget) => _remaining = budget;
+    public static TransformationException Exhausted() =>
+        new("The expression is too expensive for this event. Select less data, or simplify it.") { IsOverBudget = true };
+
+    public void Restart(long budget) => Remaining = budget;
 
     /// <exception cref="TransformationException">The budget is exhausted.</exception>
     public void Charge(long cost)
     {
-        _remaining -= cost;
-        if (_remaining < 0)
+        Remaining -= cost;
+        if (Remaining < 0)
         {
-            throw new TransformationException(
-                "The expression is too expensive for this event. Select less data, or simplify it.");
+            throw Exhausted();
         }
     }
 
@@ -45,6 +53,8 @@ internal sealed class WorkMeter
             return;
         }
 
+        // The items pay for the list that holds them, but not for an empty list or for further levels.
+        Charge(depth > 0 || value.Projection.Length == 0 ? ValueCost : 0);
         foreach (var item in value.Projection)
         {
             Charge(item, depth + 1);
@@ -58,69 +68,18 @@ internal sealed class WorkMeter
             throw new TransformationException("The result is nested too deeply.");
         }
 
-        Charge(ValueCost + (token is JValue { Value: string text } ? text.Length : 0));
-        if (token is JObject properties)
+        if (token is JValue value)
         {
-            foreach (var (name, value) in properties)
-            {
-                Charge(name.Length);
-                Charge(value!, depth + 1);
-            }
+            Charge(ValueCost + (value.Value is string text ? text.Length : 0));
+            return;
         }
-        else if (token is JArray items)
+
+        Charge(ValueCost);
+        for (var child = token.First; child is not null; child = child.Next)
         {
-            foreach (var item in items)
-            {
-                Charge(item, depth + 1);
-            }
+            var property = child as JProperty;
+            Charge(property?.Name.Length ?? 0);
+            Charge(property?.Value ?? child, depth + 1);
         }
     }
-}
-
-/// <summary>An expression node whose work is charged to a <see cref="WorkMeter"/>.</summary>
-/// <param name="inner">The wrapped node.</param>
-/// <param name="meter">The meter to charge.</param>
-/// <param name="depth">The height of this node's subtree.</param>
-internal sealed class MeteredExpression(JmesPathExpression inner, WorkMeter meter, int depth) : JmesPathExpression
-{
-    public JmesPathExpression Inner => inner;
-
-    public int Depth => depth;
-
-    public MeteredExpression[] Operands { get; init; } = [];
-
-    /// <summary>A function's name, a comparison's operator, or a string's text. The library does not expose them.</summary>
-    public string? Name { get; set; }
-
-    /// <summary>The key of each operand, if the node builds an object.</summary>
-    public string[] Keys { get; set; } = [];
-
-    /// <summary>Whether the node's result is copied or compared, rather than just passed along.</summary>
-    public bool IsCopied { get; set; }
-
-    /// <summary>Whether the result is false, null or empty for events that do not meet a condition.</summary>
-    public bool IsConditional { get; set; }
-
-    public override JmesPathArgument Transform(JmesPathArgument argument)
-    {
-        meter.Charge(1);
-        var result = inner.Transform(argument);
-        if (argument.IsProjection && result.IsProjection)
-        {
-            // Projections must drop nulls. The library drops missing fields, but keeps explicit nulls.
-            result = new JmesPathArgument(
-                result.Projection.Where(item => item.IsProjection || item.Token.Type != JTokenType.Null));
-        }
-
-        if (IsCopied || result.IsProjection)
-        {
-            meter.Charge(result);
-        }
-
-        return result;
-    }
-
-    protected override JmesPathArgument Transform(JToken json) => Transform(new JmesPathArgument(json));
-
-    protected override string Format() => inner.ToString();
 }

@@ -195,6 +195,8 @@ public class ExpressionAdviceTests
     [InlineData("user.{id: id, mail: e_mail}", "user.email?")]
     [InlineData("{source: \"academy\"}", "'academy'")]
     [InlineData("{passed: true}", "`true`")]
+    [InlineData("{next: lesson.id * `2`}", "to_number(")]
+    [InlineData("{duration: completed_at - started_at}", "Dates")]
     [InlineData("{first name: user.name}", "Try: {\"first name\": user.name}")]
     [InlineData("{'id': user.id, größe: 1}", "Try: {\"id\": user.id, \"größe\": `1`}")]
     public void Transformation_gets_the_same_advice(string typed, string correction) =>
@@ -245,4 +247,23 @@ public class ExpressionAdviceTests
             Assert.NotEqual("", ExpressionAdvice.For(text, isFilter: true));
         });
     }
+
+    [Theory]
+    [InlineData("'a'", "not_null(@,@)", "@", false)]
+    [InlineData("user.name", "(@ || @)", "@", false)]
+    [InlineData("lesson.id == '1'", "(@ && @)", "@", true)]
+    [InlineData("@", "{a:@,b:@}", "x", true)]
+    public async Task A_pipe_that_repeats_its_input_is_checked_with_bounded_work(
+        string start, string step, string end, bool isIncomplete)
+    {
+        var filter = string.Join(" | ", [start, .. Enumerable.Repeat(step, 50), end]);
+
+        var advice = await BoundedWork.RunAsync(step, maxMegabytes: 20, () => ExpressionAdvice.For(filter, isFilter: true));
+
+        Assert.Equal(isIncomplete, advice?.Contains("not check everything", StringComparison.Ordinal) == true);
+    }
+
+    [Fact]
+    public void The_longest_chain_of_alternatives_is_checked_completely() => Assert.Null(ExpressionAdvice.For(
+        string.Join(" || ", Enumerable.Range(0, 62).Select(id => $"lesson.id == '{id}'")), isFilter: true));
 }

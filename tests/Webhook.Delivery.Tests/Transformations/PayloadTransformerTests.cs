@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
-using Webhook.Messages;
 
 namespace Webhook.Tests.Delivery.Transformations;
 
@@ -80,6 +79,10 @@ public class PayloadTransformerTests
     [InlineData("{id: user.id, passed: score_percent > `50` && 'yes' || null}", false)]
     [InlineData("merge(@, {passed: score_percent > `50`})", false)]
     [InlineData("score_percent >", false)]
+    [InlineData("items(lesson)[?[1] != `null`] | from_items(@)", false)]
+    [InlineData("items(lesson) | [?[1] != `null`] | [*][0] | {names: @}", false)]
+    [InlineData("[@][?score_percent > `50`] | [0] | {id: user.id}", true)]
+    [InlineData("score_percent > `50` && @ | merge(@, {passed: `true`})", true)]
     public void A_transformation_that_acts_as_a_filter_is_recognized(string expression, bool expected) =>
         Assert.Equal(expected, PayloadTransformer.ActsAsFilter(expression));
 
@@ -171,15 +174,43 @@ public class PayloadTransformerTests
     }
 
     [Fact]
-    public void One_expression_serves_many_events_at_once()
+    public async Task Events_that_are_transformed_in_parallel_keep_their_own_ids()
     {
-        const string expression = "{id: lesson.id, names: [user.name, user.email][?contains(@, 'a')], n: length(user.name)}";
-        Parallel.For(0, 500, i =>
+        // The list gives other threads time to interfere before the ids are read.
+        var expression = $"[{string.Join(',', Enumerable.Repeat("user", 100))}] && [event_id(), event_uuid()]";
+        using var start = new Barrier(4);
+
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(
+            thread => Task.Factory.StartNew(() => TransformMany(thread), TaskCreationOptions.LongRunning)));
+
+        void TransformMany(int thread)
         {
-            var payload = LessonPayload.Render(Lessons.Sample("customer-1", $"event-{i}"));
-            Assert.Equal("""{"id":"1000","names":["Sample Sampleson","sample@example.com"],"n":16}""", TextOf(PayloadTransformer.Transform(expression, payload)));
-        });
+            start.SignalAndWait();
+            foreach (var id in Enumerable.Range(0, 200).Select(i => $"event-{thread}-{i}"))
+            {
+                Assert.Equal(
+                    $"""["{id}","{EventUuid.Create("", id)}"]""",
+                    TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload, id)));
+            }
+        }
     }
+
+    [Theory]
+    [InlineData("abs(`-3000000000`)", "3000000000")]
+    [InlineData("abs(`-2147483648`)", "2147483648")]
+    [InlineData("abs(`-9007199254740993`)", "9007199254740993")]
+    [InlineData("abs(`-9223372036854775808`)", "9.223372036854776E+18")]
+    public void Abs_takes_any_integer(string expression, string expected) =>
+        Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload)));
+
+    [Theory]
+    [InlineData("'abcdef'[-99::2]", "\"bdf\"")]
+    [InlineData("'abcdef'[98::-2]", "\"eca\"")]
+    [InlineData("[length('a👩🏽b'), 'a👩🏽b'[2:], reverse('a👩🏽b') == 'b👩a']", """[3,"b",true]""")]
+    [InlineData("[(people[*].n)[0], people[*].n | [0]]", """[[],"x"]""")]
+    [InlineData("[`9000000000` // `2`, floor(`9000000000` / `2`)]", "[2147483647,4500000000]")]
+    public void Stored_expressions_keep_results_that_differ_from_the_specification(string expression, string expected) =>
+        Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, Encoding.UTF8.GetBytes(Exact))));
 
     private static string TextOf(TransformedPayload result)
     {

@@ -273,7 +273,7 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
     {
         try
         {
-            var element = JsonElement.Parse(json);
+            var element = JsonElement.Parse(json, new JsonDocumentOptions { MaxDepth = SettingsRules.MaxTransformedDepth });
             return element.ValueKind == JsonValueKind.Object ? element : null;
         }
         catch (JsonException)

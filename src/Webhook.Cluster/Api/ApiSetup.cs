@@ -30,6 +30,7 @@ public static class ApiSetup
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
             json.SerializerOptions.Converters.Add(new JsonStringEnumConverter());
             json.SerializerOptions.Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
+            json.SerializerOptions.MaxDepth = SettingsRules.MaxTransformedDepth;
             // The last resolver is the fallback for all types that the other resolvers don't handle.
             var resolvers = json.SerializerOptions.TypeInfoResolverChain;
             resolvers[resolvers.Count - 1] = resolvers[resolvers.Count - 1]

@@ -93,8 +93,8 @@ internal static class ExpressionChecks
             return $"The transformation fails for events that have only the required fields, so they will be parked. {error}";
         }
 
-        using var body = JsonDocument.Parse(transformed.Body);
-        return FindNulls(body.RootElement).Distinct(StringComparer.Ordinal).ToList() is { Count: > 0 } names
+        var body = TransformationPreview.ParseJson(transformed.Body);
+        return FindNulls(body).Distinct(StringComparer.Ordinal).ToList() is { Count: > 0 } names
             ? $"For events that have only the required fields, the transformation sends null as {string.Join(", ", names)}. If "
                 + "the endpoint does not accept null, add a default, such as score_percent || `0`."
             : null;
@@ -104,10 +104,12 @@ internal static class ExpressionChecks
     private static IEnumerable<string> FindNulls(JsonElement value, string name = "") => value.ValueKind switch
     {
         JsonValueKind.Null => [name],
-        JsonValueKind.Object => value.EnumerateObject().SelectMany(property => FindNulls(property.Value, property.Name)),
+        JsonValueKind.Object => value.EnumerateObject().SelectMany(property => FindNulls(property.Value, ShortName(property))),
         JsonValueKind.Array => value.EnumerateArray().SelectMany(item => FindNulls(item, name.Length == 0 ? "an item" : name)),
         _ => [],
     };
+
+    private static string ShortName(JsonProperty property) => Truncation.Shorten(property.Name, 100);
 
     /// <summary>Rejects a transformation that fails on the sample, since it would probably park every event.</summary>
     private static CommandRejected? CheckTransformation(string? expression)

@@ -28,11 +28,8 @@ internal static class TransformationPreview
         return new Preview(null, $"{error} {ExpressionAdvice.For(expression, isFilter: false)}".TrimEnd(), transformed.Position);
     }
 
-    private static JsonElement ParseJson(ReadOnlyMemory<byte> json)
-    {
-        using var document = JsonDocument.Parse(json);
-        return document.RootElement.Clone();
-    }
+    public static JsonElement ParseJson(ReadOnlyMemory<byte> json) =>
+        JsonElement.Parse(json.Span, new JsonDocumentOptions { MaxDepth = SettingsRules.MaxTransformedDepth });
 }
 
 /// <summary>The result of applying a transformation to an event.</summary>

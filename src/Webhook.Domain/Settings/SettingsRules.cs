@@ -15,6 +15,12 @@ public static partial class SettingsRules
     /// <summary>The maximum length of a transformation or filter, in characters.</summary>
     public const int MaxTransformationLength = 4_096;
 
+    /// <summary>
+    /// The JSON depth for code that reads or writes a transformation's result, which can have just over 100 levels. The default
+    /// is 64.
+    /// </summary>
+    public const int MaxTransformedDepth = 128;
+
     private const int MaxUrlLength = 2_048;
     private const int MaxValueLength = 4_096;
     private const int MaxHeaderNameLength = 128;

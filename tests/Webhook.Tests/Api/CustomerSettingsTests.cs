@@ -162,6 +162,23 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
         Task<JsonElement> PreviewAsync(object body) => _node.OkAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body));
     }
 
+    [Fact]
+    public async Task The_deepest_result_is_saved_previewed_and_delivered()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        var transformation = $"{Nest("`1`", 50)} | {Nest("@", 51)}";
+
+        await PutAsync("deep-1", new { callback_url = endpoint.Url, transformation });
+        await _node.SendAsync("deep-1", "event-1");
+        await _node.AwaitAsync("deep-1", view => view.GetProperty("delivered").GetInt64() == 1, "the event is delivered");
+        var (code, output, _) = await CommandRunner.RunAsync(
+            "subscription", "preview", "deep-1", "--transformation", transformation, "--url", $"{_node.Http.BaseAddress}");
+
+        Assert.Equal((0, Nest("1", 101)), (code, string.Concat(output.Split())));
+
+        static string Nest(string text, int levels) => $"{new string('[', levels)}{text}{new string(']', levels)}";
+    }
+
     private static IEnumerable<string?> Names(JsonElement view) => view.GetProperty("headers_set").EnumerateArray().Select(name => name.GetString());
 
     private Task<JsonElement> PutAsync(string id, object change) => _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(change));

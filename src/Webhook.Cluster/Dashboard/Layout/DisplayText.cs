@@ -11,6 +11,7 @@ internal static class DisplayText
     private static readonly JsonSerializerOptions Indented = new()
     {
         WriteIndented = true,
+        MaxDepth = SettingsRules.MaxTransformedDepth,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 

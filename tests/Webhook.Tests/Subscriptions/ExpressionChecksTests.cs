@@ -1,0 +1,57 @@
+using Webhook.Cluster.Dashboard.Layout;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Delivery.Transformations;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Tests.Delivery.Transformations;
+
+namespace Webhook.Tests.Subscriptions;
+
+[HasSystemTests]
+public sealed class ExpressionChecksTests
+{
+    [Fact]
+    public Task Any_expression_is_evaluated_previewed_and_checked_with_bounded_work() => CheckAsync(Enumerable.Range(0, 40));
+
+    [Fact]
+    [SystemTest]
+    public Task Any_of_many_more_expressions_takes_bounded_work() => CheckAsync(Enumerable.Range(40, 600));
+
+    [Theory]
+    [InlineData("{text: user.name + ' completed ' + lesson.title}")]
+    [InlineData("{text: (user.name + ' completed') || ''}")]
+    [InlineData("{text: user.custom_fields.Team + '!'}")]
+    public void Text_joined_with_plus_is_saved_with_a_warning_that_names_join(string transformation)
+    {
+        var change = SettingsChange.None with { Transformation = transformation };
+        var warning = string.Concat(ExpressionChecks.GetWarnings(change));
+
+        Assert.Null(ExpressionChecks.Check(change));
+        Assert.Contains("join(", warning, StringComparison.Ordinal);
+        Assert.DoesNotContain("default", warning, StringComparison.Ordinal);
+    }
+
+    private static async Task CheckAsync(IEnumerable<int> cases)
+    {
+        foreach (var number in cases)
+        {
+            var generator = new ExpressionGenerator(Generators.CreateRandom(number), isExtreme: true);
+            var expression = generator.NextExpression();
+            var payload = generator.NextPayload();
+            var name = $"{Generators.DescribeCase(number)}: {expression}";
+            var filter = SettingsChange.None with { Filter = expression };
+            var transformation = SettingsChange.None with { Transformation = expression };
+
+            await BoundedWork.RunAsync(name, maxMegabytes: 12, () => PayloadFilter.Evaluate(expression, payload));
+            await BoundedWork.RunAsync(name, maxMegabytes: 30, () => Save(filter));
+            await BoundedWork.RunAsync(name, maxMegabytes: 400, () => Save(transformation));
+            await BoundedWork.RunAsync(name, maxMegabytes: 300, () => Preview(expression, payload));
+        }
+    }
+
+    private static string Save(SettingsChange change) =>
+        ExpressionChecks.Check(change)?.Detail ?? string.Concat(ExpressionChecks.GetWarnings(change));
+
+    private static string? Preview(string expression, byte[] payload) =>
+        TransformationPreview.Apply("", expression, payload, eventId: null).Result is { } json ? DisplayText.Format(json) : null;
+}

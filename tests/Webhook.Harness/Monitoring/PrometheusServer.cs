@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using System.Text.Json;
 using Webhook.Harness.Nodes;
 using Webhook.Harness.Waiting;
@@ -54,6 +55,16 @@ public sealed class PrometheusServer : IAsyncDisposable
             // An alert can fire several times, with different labels.
             .DistinctBy(a => a.GetProperty("labels").GetProperty("alertname").GetString())
             .ToDictionary(a => a.GetProperty("labels").GetProperty("alertname").GetString()!, a => a.GetProperty("annotations").GetProperty("summary").GetString()!);
+    }
+
+    /// <summary>Runs an instant query that has at most one result. Returns null if there is no data.</summary>
+    public async Task<double?> QueryAsync(string query)
+    {
+        var json = await _http.GetStringAsync(new Uri($"/api/v1/query?query={Uri.EscapeDataString(query)}", UriKind.Relative));
+        var results = JsonSerializer.Deserialize<JsonElement>(json).GetProperty("data").GetProperty("result");
+        return results.EnumerateArray()
+            .Select(result => (double?)double.Parse(result.GetProperty("value")[1].GetString()!, CultureInfo.InvariantCulture))
+            .SingleOrDefault();
     }
 
     /// <inheritdoc />

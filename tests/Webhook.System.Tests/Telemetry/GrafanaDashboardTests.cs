@@ -1,0 +1,58 @@
+using System.Text.Json.Nodes;
+using Webhook.Harness.Monitoring;
+using Webhook.Harness.Nodes;
+
+namespace Webhook.Tests.Telemetry;
+
+/// <summary>Runs the tiles' queries in a real Prometheus, and applies their thresholds. Grafana itself does not run.</summary>
+public sealed class GrafanaDashboardTests
+{
+    private const string Key = "operator-key-of-the-dashboard-test";
+
+    private static readonly JsonNode[] Tiles =
+    [
+        .. JsonNode.Parse(Repository.Read("monitoring", "grafana", "webhook.json"))!["panels"]!.AsArray()
+            .OfType<JsonNode>().Where(panel => (string?)panel["type"] == "stat"),
+    ];
+
+    [Fact]
+    public async Task No_tile_is_green_once_every_node_is_dead()
+    {
+        // A range query would keep showing the last value from before the outage.
+        Assert.All(Tiles, tile => Assert.True((bool?)tile["targets"]![0]!["instant"]));
+        using var node = new NodeProcess(new NodeSetup { OperatorKey = Key });
+        await node.StartAsync();
+        await using var prometheus = await PrometheusServer.StartAsync("groups: []", $"127.0.0.1:{node.Setup.HttpPort}", Key);
+        await AwaitTilesAsync(prometheus, "blue 0", "green 0", "green 0", "green 0", "green 1", "blue 0");
+
+        node.Kill();
+
+        await AwaitTilesAsync(prometheus, "text", "text", "text", "text", "red 0", "text");
+    }
+
+    [Fact]
+    public void The_scrape_job_of_the_manual_has_the_interval_that_Grafana_assumes() =>
+        Assert.Contains("scrape_interval: 15s", Repository.Read("docs", "monitoring.md"), StringComparison.Ordinal);
+
+    private static async Task AwaitTilesAsync(PrometheusServer prometheus, params string[] expected)
+    {
+        string[] shown = [];
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                shown = await Task.WhenAll(Tiles.Select(tile => RenderAsync(prometheus, tile)));
+                return shown.SequenceEqual(expected);
+            },
+            () => $"the tiles show {string.Join(", ", expected)}; they show {string.Join(", ", shown)}",
+            TimeSpan.FromSeconds(90));
+    }
+
+    /// <summary>A tile's colour and value. Without data, a tile has the colour of its base step.</summary>
+    private static async Task<string> RenderAsync(PrometheusServer prometheus, JsonNode tile)
+    {
+        var value = await prometheus.QueryAsync((string)tile["targets"]![0]!["expr"]!);
+        var steps = tile["fieldConfig"]!["defaults"]!["thresholds"]!["steps"]!.AsArray();
+        var step = steps.Last(step => step!["value"] is null || (double?)step["value"] <= value);
+        return $"{step!["color"]} {value}".TrimEnd();
+    }
+}

@@ -71,14 +71,14 @@ tests:
         alertname: WebhookEventsRejected
         exp_alerts:
           - exp_labels: { severity: critical, reason: invalid }
-            exp_annotations: { summary: '130 events were rejected as invalid in the last 5 minutes. They are lost unless the senders correct and resend them.', runbook: docs/monitoring.md#webhookeventsrejected }
+            exp_annotations: { summary: 'About 130 events were rejected as invalid in the last 5 minutes. They are lost unless the senders correct and resend them.', runbook: docs/monitoring.md#webhookeventsrejected }
       - { eval_time: 30m, alertname: WebhookEventsRejected, exp_alerts: [] }
       - { eval_time: 10m, alertname: WebhookEventsTurnedAway, exp_alerts: [] }
       - eval_time: 12m
         alertname: WebhookEventsTurnedAway
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: '6 events were rejected in the last 5 minutes because their queues are full and not draining. They are lost unless the senders keep them.', runbook: docs/monitoring.md#webhookeventsturnedaway }
+            exp_annotations: { summary: 'About 6 events were rejected in the last 5 minutes because their queues are full and not draining. They are lost unless the senders keep them.', runbook: docs/monitoring.md#webhookeventsturnedaway }
       - { eval_time: 20m, alertname: WebhookEventsTurnedAway, exp_alerts: [] }
 
   - interval: 1m
@@ -103,7 +103,7 @@ tests:
         alertname: WebhookManySuspensions
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: '30 subscriptions were suspended in the last 15 minutes. Look for a common cause.', runbook: docs/monitoring.md#webhookmanysuspensions }
+            exp_annotations: { summary: 'About 30 subscriptions were suspended in the last 15 minutes. Look for a common cause.', runbook: docs/monitoring.md#webhookmanysuspensions }
 
   - interval: 30s
     input_series:
@@ -370,6 +370,29 @@ tests:
           - exp_labels: { severity: critical, job: emptied }
             exp_annotations: { summary: 'The share of events from emptied that are rejected as NoSubscription has risen sharply.', runbook: docs/monitoring.md#webhooknosubscriptionsurge }
 
+  # increase() extrapolates, so these counts are fractions until the summary rounds them.
+  - interval: 61s
+    input_series:
+      - { series: 'webhook_events_rejected_final_total{reason="outbox_full"}', values: '0x18 5x10' }
+      - { series: 'webhook_events_rejected_final_total{reason="invalid"}', values: '0x18 5x10' }
+      - { series: 'webhook_subscriptions_suspended_total{first="true"}', values: '0x18 11x10' }
+    alert_rule_test:
+      - eval_time: 21m
+        alertname: WebhookEventsTurnedAway
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: 'About 6 events were rejected in the last 5 minutes because their queues are full and not draining. They are lost unless the senders keep them.', runbook: docs/monitoring.md#webhookeventsturnedaway }
+      - eval_time: 21m
+        alertname: WebhookEventsRejected
+        exp_alerts:
+          - exp_labels: { severity: critical, reason: invalid }
+            exp_annotations: { summary: 'About 6 events were rejected as invalid in the last 5 minutes. They are lost unless the senders correct and resend them.', runbook: docs/monitoring.md#webhookeventsrejected }
+      - eval_time: 21m
+        alertname: WebhookManySuspensions
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: 'About 12 subscriptions were suspended in the last 15 minutes. Look for a common cause.', runbook: docs/monitoring.md#webhookmanysuspensions }
+
   # Emails fail every 16 minutes, on alternating nodes, until one node sends them.
   - interval: 1m
     input_series:
@@ -382,7 +405,7 @@ tests:
         alertname: WebhookEmailsFailing
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: 'Emails to customers cannot be sent, so customers are not being told about failing deliveries.', runbook: docs/monitoring.md#webhookemailsfailing }
+            exp_annotations: { summary: 'Emails to customers are failing. Either the mail server or account has a problem, or a contact address is wrong.', runbook: docs/monitoring.md#webhookemailsfailing }
       - { eval_time: 46m, alertname: WebhookEmailsFailing, exp_alerts: [] }
       - { eval_time: 75m, alertname: WebhookEmailsFailing, exp_alerts: [] }
 

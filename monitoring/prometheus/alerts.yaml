@@ -40,7 +40,7 @@ groups:
         expr: sum(increase(webhook_events_rejected_final_total{reason="outbox_full"}[5m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanize }} events were rejected in the last 5 minutes because their queues are full and not draining. They are lost unless the senders keep them."
+          summary: 'About {{ $value | printf "%.0f" }} events were rejected in the last 5 minutes because their queues are full and not draining. They are lost unless the senders keep them.'
           runbook: docs/monitoring.md#webhookeventsturnedaway
 
       - alert: WebhookEventsRejected
@@ -48,7 +48,7 @@ groups:
         expr: sum by (reason) (increase(webhook_events_rejected_final_total{reason=~"invalid|too_large|conflict"}[5m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanize }} events were rejected as {{ $labels.reason }} in the last 5 minutes. They are lost unless the senders correct and resend them."
+          summary: 'About {{ $value | printf "%.0f" }} events were rejected as {{ $labels.reason }} in the last 5 minutes. They are lost unless the senders correct and resend them.'
           runbook: docs/monitoring.md#webhookeventsrejected
 
       - alert: WebhookSubscriptionsSuspended
@@ -65,7 +65,7 @@ groups:
         expr: sum(increase(webhook_subscriptions_suspended_total{first="true"}[15m])) > 10
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanize }} subscriptions were suspended in the last 15 minutes. Look for a common cause."
+          summary: 'About {{ $value | printf "%.0f" }} subscriptions were suspended in the last 15 minutes. Look for a common cause.'
           runbook: docs/monitoring.md#webhookmanysuspensions
 
       - alert: WebhookJournalFailing
@@ -199,7 +199,7 @@ groups:
         for: 25m
         labels: { severity: warning }
         annotations:
-          summary: "Emails to customers cannot be sent, so customers are not being told about failing deliveries."
+          summary: "Emails to customers are failing. Either the mail server or account has a problem, or a contact address is wrong."
           runbook: docs/monitoring.md#webhookemailsfailing
 
       - alert: WebhookOutboxSilent

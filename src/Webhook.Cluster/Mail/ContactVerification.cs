@@ -79,10 +79,16 @@ internal sealed partial class ContactVerification(
             await contacts.TryUpdateLimitAsync(view.Id, after, before, default);
         }
 
-        return failure is MailRefusedException { Refusal: MailRefusal.Recipient }
-            ? Conflict($"The mail server rejected {view.ContactEmail}. Check the address for typos.")
-            : new CommandRejected(
-                CommandError.Unavailable, null, "The verification email could not be sent. Try again in a few minutes.");
+        return failure switch
+        {
+            MailRefusedException { IsPermanent: true, IsAboutRecipient: true } =>
+                Conflict($"The mail server rejected {view.ContactEmail}. Check the address for typos."),
+            MailRefusedException { IsPermanent: true, MayBeAboutRecipient: true } => Conflict(
+                $"The mail server rejected the email to {view.ContactEmail}. Check the address for typos. If it is correct, "
+                    + "try again later."),
+            _ => new CommandRejected(
+                CommandError.Unavailable, null, "The verification email could not be sent. Try again in a few minutes."),
+        };
     }
 
     /// <summary>Marks the contact address as verified without asking its owner.</summary>

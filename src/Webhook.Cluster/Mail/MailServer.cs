@@ -96,15 +96,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
         {
             // Collapse a multi-line response into one line.
             var words = e.Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-            var response = $"{(int)e.StatusCode} {string.Join(' ', words)}";
-            var isRcptResponse = e.ErrorCode == SmtpErrorCode.RecipientNotAccepted;
-            // UnexpectedStatusCode is a response to DATA. It may concern this email or all emails, so treat it as temporary.
-            throw new MailRefusedException(
-                response,
-                (int)e.StatusCode < 500 || e.ErrorCode == SmtpErrorCode.UnexpectedStatusCode ? MailRefusal.Temporary
-                    : SmtpResponse.IsAboutRecipient(response, isRcptResponse) ? MailRefusal.Recipient
-                    : MailRefusal.Sender,
-                e);
+            throw new MailRefusedException($"{(int)e.StatusCode} {string.Join(' ', words)}", e);
         }
     }
 
@@ -151,26 +143,21 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
 }
 
 /// <summary>The SMTP server rejected one email, for example because the recipient is unknown.</summary>
-internal sealed class MailRefusedException(string response, MailRefusal refusal, Exception inner)
+internal sealed class MailRefusedException(string response, SmtpCommandException inner)
     : Exception($"The mail server returned {response}", inner)
 {
     /// <summary>The SMTP response, including its status code.</summary>
     public string Response => response;
 
-    public MailRefusal Refusal => refusal;
-}
+    public bool IsPermanent { get; } = (int)inner.StatusCode >= 500;
 
-/// <summary>The reason for an SMTP rejection.</summary>
-internal enum MailRefusal
-{
-    /// <summary>The recipient was rejected permanently.</summary>
-    Recipient,
+    /// <summary>Whether the response proves that the recipient is at fault.</summary>
+    public bool IsAboutRecipient => SmtpResponse.IsAboutRecipient(response, IsRcptResponse);
 
-    /// <summary>The sender or this node may be at fault, so the email is retried.</summary>
-    Sender,
+    /// <summary>Whether a wrong recipient address is one possible cause.</summary>
+    public bool MayBeAboutRecipient => IsRcptResponse && !SmtpResponse.IsAboutSenderAddress(response);
 
-    /// <summary>The email was rejected temporarily.</summary>
-    Temporary,
+    private bool IsRcptResponse { get; } = inner.ErrorCode == SmtpErrorCode.RecipientNotAccepted;
 }
 
 /// <summary>The SMTP server is unavailable, or cannot be used with the current settings.</summary>
@@ -178,10 +165,4 @@ internal sealed class MailServerException(string message, Exception? inner) : Ex
 {
     /// <summary>Whether the failure occurred after connecting, in which case other emails may still succeed.</summary>
     public bool WasConnected { get; init; }
-
-    /// <summary>Whether the failure cannot depend on the recipient.</summary>
-    public bool AffectsAllEmails =>
-        !WasConnected
-        || InnerException
-            is ServiceNotAuthenticatedException or SmtpCommandException { ErrorCode: SmtpErrorCode.SenderNotAccepted };
 }

@@ -12,7 +12,6 @@ internal static class MailSetup
         .AddSingleton<ContactVerification>()
         .AddSingleton<Func<MailServer>>(() => new MailServer(options, publicUrl, isDeliveryEnabled))
         .AddSingleton(s => new MailWriter(options, publicUrl, brand(s)))
-        .AddSingleton<EmailCounter>()
         .AddSingleton<MailSweep>()
         .AddSingleton<TestMail>();
 }

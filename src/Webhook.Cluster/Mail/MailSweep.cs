@@ -1,6 +1,7 @@
 using MimeKit;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Sweeps;
+using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Notifications;
@@ -21,7 +22,7 @@ internal sealed partial class MailSweep(
     MailWriter writer,
     MailOptions options,
     Func<MailServer> connect,
-    EmailCounter counter,
+    WebhookMeter meter,
     DeliveryPolicy policy,
     TimeProvider clock,
     ILogger<MailSweep> log
@@ -42,8 +43,14 @@ internal sealed partial class MailSweep(
     /// <summary>The time limit for one email, from connecting to the server's final response.</summary>
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(45);
 
-    /// <summary>The delay before retrying a temporarily rejected email, as happens with greylisting.</summary>
+    /// <summary>The delay before retrying an email that the server did not accept. Long enough for greylisting.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(15);
+
+    /// <summary>
+    /// A sweep ends after this many failed emails. That spares a blocked account most attempts, while a few bad addresses cannot
+    /// hold up the other emails.
+    /// </summary>
+    private const int MaxFailures = 10;
 
     private const int PageSize = 200;
 
@@ -84,7 +91,7 @@ internal sealed partial class MailSweep(
         }
     }
 
-    /// <summary>Scans the list from where the previous sweep stopped, until the rate limit is reached.</summary>
+    /// <summary>Scans the list from where the previous sweep stopped, up to the rate limit or the failure limit.</summary>
     private async Task ScanAsync(Scan scan, CancellationToken cancellationToken)
     {
         await using var server = connect();
@@ -93,25 +100,21 @@ internal sealed partial class MailSweep(
             var page = await outages.PageAsync(scan.DoneUpTo, PageSize, Clock.GetUtcNow(), cancellationToken);
             foreach (var found in page)
             {
-                if (scan.Remaining == 0)
+                if (scan.Remaining == 0 || scan.Failures == MaxFailures)
                 {
                     return;
                 }
 
                 try
                 {
-                    scan.Remaining -= await NotifyAsync(found, server, cancellationToken) ? 1 : 0;
-                }
-                catch (MailRefusedException e)
-                {
-                    // End this sweep, so that at most one email a minute is rejected. The next sweep starts with the next
-                    // customer.
-                    LogSenderRefused(found.Subscription.Id, e.Response);
-                    scan.DoneUpTo = found.Subscription.Id;
-                    return;
+                    if (await NotifyAsync(found, server, cancellationToken) is { } outcome)
+                    {
+                        scan.Count(outcome);
+                    }
                 }
                 catch (MailServerException e)
                 {
+                    meter.CountEmail(EmailOutcome.Failed);
                     if (!_isDown)
                     {
                         LogServerDown(e.Message);
@@ -132,9 +135,9 @@ internal sealed partial class MailSweep(
         }
     }
 
-    /// <summary>Sends a subscription's pending notification, if any. Returns true if an email was attempted.</summary>
-    /// <exception cref="MailRefusedException">The server rejects the sender, so other emails would fail too.</exception>
-    private async Task<bool> NotifyAsync(CustomerOutageRow found, MailServer server, CancellationToken cancellationToken)
+    /// <summary>Sends a subscription's pending notification, if any. Returns null if no email was attempted.</summary>
+    /// <exception cref="MailServerException">Connecting or logging in failed, so other emails would fail too.</exception>
+    private async Task<EmailOutcome?> NotifyAsync(CustomerOutageRow found, MailServer server, CancellationToken cancellationToken)
     {
         var row = found.Subscription;
         var now = Clock.GetUtcNow();
@@ -142,19 +145,19 @@ internal sealed partial class MailSweep(
         if (notice is null)
         {
             await SaveAsync(found, after, cancellationToken);
-            return false;
+            return null;
         }
 
         if (_postponed.ContainsKey(row.Id))
         {
-            return false;
+            return null;
         }
 
         // Ask the subscription itself: the list may be stale, and does not contain the email address.
         if (await subscriptions.AskAsync(new GetSubscription(row.Id), cancellationToken) is not { Value: { } view }
             || await subscriptions.AskAsync(new GetAttempts(row.Id), cancellationToken) is not { Value: { } attempts })
         {
-            return false;
+            return null;
         }
 
         var facts = StatusFacts.From(view, attempts.Attempts);
@@ -162,33 +165,37 @@ internal sealed partial class MailSweep(
         if (notice is not { } due)
         {
             await SaveAsync(found, after, cancellationToken);
-            return false;
+            return null;
         }
 
         var status = await contacts.GetStatusAsync(view, cancellationToken);
         var address = status == ContactStatus.Declined ? null : MailRules.ParseAddress(view.ContactEmail!);
+        EmailOutcome? outcome = null;
         if (address is not null)
         {
             if (await links.IssueToContactAsync(view, MailWriter.LinkLifetime) is not { Value: { } link })
             {
                 // The key ring is temporarily unavailable.
-                return false;
+                return null;
             }
 
             var news = new NoticeDetails(
                 due, await statuses.AddToAsync(view, cancellationToken), attempts.Attempts, status == ContactStatus.Confirmed,
                 policy.Retention);
             using var mail = writer.Write(news, found.Sent.ParkedAt, after, address, link, now);
-            if (!await SendAsync(server, mail, row.Id, cancellationToken))
+            (outcome, var needsRetry) = await SendAsync(server, mail, row.Id, cancellationToken);
+            meter.CountEmail(outcome.Value);
+            if (needsRetry)
             {
-                return true;
+                _postponed[row.Id] = Clock.GetUtcNow() + RetryDelay;
+                return outcome;
             }
         }
 
         // The email has been sent, so record it even if the sweep is being cancelled.
         await SaveAsync(found, after, CancellationToken.None);
         await contacts.SaveNotifiedAsync(view, CustomerNotices.After(found.Sent, due, facts, now), CancellationToken.None);
-        return address is not null;
+        return outcome;
     }
 
     private (CustomerNotice? Notice, CustomerOutage? After) NoticeFor(
@@ -208,63 +215,47 @@ internal sealed partial class MailSweep(
             ? Task.CompletedTask
             : outages.SaveAsync(found.Subscription.Id, after, cancellationToken);
 
-    /// <summary>Returns true if the email needs no retry: it was sent, or its recipient was rejected permanently.</summary>
-    /// <exception cref="MailRefusedException">The server rejects the sender.</exception>
-    /// <exception cref="MailServerException">The server is unavailable.</exception>
-    private async Task<bool> SendAsync(MailServer server, MimeMessage mail, string id, CancellationToken cancellationToken)
+    /// <summary>Gives an email up only if the server rejects it permanently, with a code that blames the recipient.</summary>
+    /// <exception cref="MailServerException">Connecting or logging in failed.</exception>
+    private async Task<(EmailOutcome Outcome, bool NeedsRetry)> SendAsync(
+        MailServer server, MimeMessage mail, string id, CancellationToken cancellationToken)
     {
         // Use a separate timeout. Aborting a send at the sweep's deadline could cause a duplicate email.
         cancellationToken.ThrowIfCancellationRequested();
         using var limit = new CancellationTokenSource(SendTimeout);
         try
         {
-            await SendAndCountAsync(server, mail, limit.Token);
+            await server.SendAsync(mail, limit.Token);
             MarkServerUp();
-            return true;
-        }
-        catch (OperationCanceledException)
-        {
-            LogTimedOut(id);
-            _postponed[id] = Clock.GetUtcNow() + RetryDelay;
-            return false;
-        }
-        catch (MailServerException e) when (e.WasConnected)
-        {
-            // Postpone this email, so that a message that always drops the connection cannot block the others.
-            _postponed[id] = Clock.GetUtcNow() + RetryDelay;
-            throw;
+            return (EmailOutcome.Sent, NeedsRetry: false);
         }
         catch (MailRefusedException e)
         {
             MarkServerUp();
-            if (e.Refusal == MailRefusal.Recipient)
+            if (!e.IsAboutRecipient)
             {
-                LogRefused(id, e.Response);
-                return true;
+                LogSenderRefused(id, e.Response);
+                return (EmailOutcome.Failed, NeedsRetry: true);
             }
 
-            _postponed[id] = Clock.GetUtcNow() + RetryDelay;
-            if (e.Refusal == MailRefusal.Sender)
+            if (!e.IsPermanent)
             {
-                throw;
+                LogPostponed(id, e.Response);
+                return (EmailOutcome.Refused, NeedsRetry: true);
             }
 
-            LogPostponed(id, e.Response);
-            return false;
+            LogRefused(id, e.Response);
+            return (EmailOutcome.Refused, NeedsRetry: false);
         }
-    }
-
-    private async Task SendAndCountAsync(MailServer server, MimeMessage mail, CancellationToken cancellationToken)
-    {
-        try
+        catch (MailServerException e) when (e.WasConnected)
         {
-            await server.SendAsync(mail, cancellationToken);
-            counter.CountSent();
+            LogSendFailed(id, e.Message);
+            return (EmailOutcome.Failed, NeedsRetry: true);
         }
-        catch (Exception e)
+        catch (Exception) when (limit.IsCancellationRequested)
         {
-            counter.CountError(mail.To.Mailboxes.Single().Address, e);
-            throw;
+            LogTimedOut(id);
+            return (EmailOutcome.Failed, NeedsRetry: true);
         }
     }
 
@@ -292,8 +283,8 @@ internal sealed partial class MailSweep(
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Mail server rejected the email for subscription {Id}; retrying in 15 minutes. Either the sender's or the recipient's "
-            + "mailbox may be at fault; check Webhook:Mail:From, User and the sender's quota first. Response: {Answer}"
+        "Mail server rejected the email for subscription {Id}; retrying in 15 minutes. Check Webhook:Mail:From, User, the "
+            + "sender's quota and the subscription's contact address. Response: {Answer}"
     )]
     private partial void LogSenderRefused(string id, string answer);
 
@@ -302,6 +293,9 @@ internal sealed partial class MailSweep(
         "Mail server deferred the email for subscription {Id}; retrying in 15 minutes. Response: {Answer}"
     )]
     private partial void LogPostponed(string id, string answer);
+
+    [LoggerMessage(LogLevel.Warning, "Mail server failed on the email for subscription {Id}; retrying in 15 minutes: {Fault}")]
+    private partial void LogSendFailed(string id, string fault);
 
     [LoggerMessage(LogLevel.Warning, "Mail server timed out on the email for subscription {Id}; retrying in 15 minutes")]
     private partial void LogTimedOut(string id);
@@ -316,6 +310,17 @@ internal sealed partial class MailSweep(
         public string DoneUpTo { get; set; } = doneUpTo;
 
         /// <summary>The number of emails that this sweep may still send.</summary>
-        public int Remaining { get; set; } = left;
+        public int Remaining { get; private set; } = left;
+
+        public int Failures { get; private set; }
+
+        public void Count(EmailOutcome outcome)
+        {
+            Remaining--;
+            if (outcome == EmailOutcome.Failed)
+            {
+                Failures++;
+            }
+        }
     }
 }

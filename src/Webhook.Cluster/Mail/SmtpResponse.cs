@@ -4,36 +4,37 @@ using System.Text.RegularExpressions;
 namespace Webhook.Cluster.Mail;
 
 /// <summary>
-/// Classifies an SMTP rejection as being about the recipient, or about the sender or this node. Uses the RFC 3463 enhanced status
-/// code if there is one, and keywords otherwise.
+/// Reads the RFC 3463 enhanced status code of an SMTP rejection. Nothing else shows who is at fault: a server may respond to
+/// RCPT TO with a bare 550 both for an unknown recipient and for a sender that is over its limit.
 /// </summary>
 internal static partial class SmtpResponse
 {
-    /// <summary>Whether <paramref name="response"/> is about the recipient.</summary>
-    /// <param name="response">The SMTP response.</param>
+    /// <summary>Whether the code in <paramref name="response"/> blames the recipient.</summary>
+    /// <param name="response">The SMTP response, on one line.</param>
     /// <param name="isRcptResponse">True if the server responded to RCPT TO, false if it responded to the message data.</param>
-    public static bool IsAboutRecipient(string response, bool isRcptResponse)
+    public static bool IsAboutRecipient(string response, bool isRcptResponse) => ParseCode(response) switch
+    {
+        // Bad destination address, or non-ASCII address not permitted.
+        (1, 1 or 2 or 3 or 4 or 6 or 10) or (6, 7) => true,
+        // A mailbox problem. After the message data, Microsoft 365 uses these codes for the sender's mailbox.
+        (2, _) => isRcptResponse,
+        _ => false,
+    };
+
+    public static bool IsAboutSenderAddress(string response) => ParseCode(response) is (1, 7 or 8);
+
+    private static (int Subject, int Detail)? ParseCode(string response)
     {
         var code = Code().Match(response);
-        return (NumberOf(code.Groups[1]), NumberOf(code.Groups[2])) switch
-        {
-            (1, 7 or 8) => false,
-            // The enhanced status code is missing or generic, so fall back to keywords.
-            (0, _) or (1, 0) => isRcptResponse && !SenderWords().IsMatch(response),
-            // Bad destination address, or non-ASCII address not permitted.
-            (1, 1 or 2 or 3 or 4 or 6 or 10) or (6, 7) => true,
-            // Another address, mailbox or routing problem. After the message data, Microsoft 365 uses such codes for the sender.
-            (1 or 2 or 4, _) => isRcptResponse,
-            _ => false,
-        };
+        return code.Success ? (Number(code.Groups["subject"]), Number(code.Groups["detail"])) : null;
+
+        static int Number(Group digits) => int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture);
     }
 
-    private static int NumberOf(Group digits) =>
-        digits.Success ? int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : 0;
-
-    [GeneratedRegex(@"(?<![\d.])[45]\.(\d{1,3})\.(\d{1,3})(?!\.?\d)")]
+    /// <summary>
+    /// The code follows the status, or ends the response in qmail's form <c>(#5.1.1)</c>. A code elsewhere may be quoted from
+    /// another server, as when Exim fails to verify the sender.
+    /// </summary>
+    [GeneratedRegex(@"(?:^[0-9]{3}[ -]#?|\(#(?=[0-9.]+\)$))[45]\.(?<subject>[0-9]{1,3})\.(?<detail>[0-9]{1,3})(?!\.?[0-9])")]
     private static partial Regex Code();
-
-    [GeneratedRegex("relay|sender|authenti|not verified|rcpthosts", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
-    private static partial Regex SenderWords();
 }

@@ -214,9 +214,9 @@ public enum EmailOutcome
 {
     Sent,
 
-    /// <summary>Not sent, for a reason that may concern only this recipient.</summary>
+    /// <summary>Not sent, and the server's enhanced status code blames the recipient.</summary>
     Refused,
 
-    /// <summary>Not sent, for a reason that affects other recipients too.</summary>
+    /// <summary>Not sent, for any other reason.</summary>
     Failed,
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Mail;
@@ -32,18 +33,41 @@ public sealed class ContactVerificationTests
         Assert.Single(results, result => !result.IsRejected);
         var mail = Assert.Single(await server.MailsAsync());
         Assert.DoesNotContain("secret-path", mail.TextBody + mail.HtmlBody, StringComparison.Ordinal);
-        clock.Later = VerificationLimit.ResendDelay;
+        var token = Regex.Match(mail.TextBody!, @"/link#(\S+)").Groups[1].Value;
+        var (_, until) = Assert.NotNull(node.Services.GetRequiredService<CustomerLinks>().Decrypt(token));
+        Assert.Equal(DateTimeOffset.UtcNow.AddDays(30), until, TimeSpan.FromHours(1));
+        clock.Later = TimeSpan.FromMinutes(5);
         Assert.IsType<VerificationEmailSent>((await verification.SendEmailAsync(view)).Value);
 
         var rejected = await verification.SendEmailAsync(await SetContactAsync(node, "unknown@example.com"));
         Assert.Contains("typos", Assert.IsType<CommandRejected>(rejected.Rejection).Detail, StringComparison.Ordinal);
-        for (var i = 0; i < VerificationLimit.MaxEmails; i++)
+        for (var i = 0; i < 5; i++)
         {
             await verification.SendEmailAsync(await SetContactAsync(node, $"ann-{i}@example.com"));
         }
 
         // The rejected address counted too.
-        Assert.Equal(VerificationLimit.MaxEmails - 1, (await server.MailsAsync()).Count);
+        Assert.Equal(4, (await server.MailsAsync()).Count);
+    }
+
+    [Fact]
+    public async Task Only_a_rejection_that_may_be_about_the_address_suggests_a_typo()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await ApiNode.StartAsync(server.NodeSettings);
+
+        Assert.Matches("typos.*is correct", await ErrorAsync("relayed"));
+        Assert.DoesNotMatch("is correct", await ErrorAsync("unknown"));
+        Assert.DoesNotMatch("typos", await ErrorAsync("greylisted"));
+        Assert.DoesNotMatch("typos", await ErrorAsync("bad-sender"));
+        Assert.DoesNotMatch("typos", await ErrorAsync("quota"));
+
+        async Task<string> ErrorAsync(string name)
+        {
+            var view = await SetContactAsync(node, $"{name}@example.com");
+            var result = await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view);
+            return Assert.IsType<CommandRejected>(result.Rejection).Detail;
+        }
     }
 
     [Fact]

@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using MimeKit;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
+using Webhook.Tests.Security;
 
 namespace Webhook.Tests.Mail;
 
@@ -15,7 +16,7 @@ internal sealed class EximServer : IAsyncDisposable
     public const string User = "webhook";
 
     /// <summary>The user's initial password.</summary>
-    public const string Password = "mail-password-1";
+    public static readonly string Password = PlantedSecrets.ApiKey("mail");
 
     /// <summary>The account that the daemon runs as. Only that account and root may start it.</summary>
     private static readonly string Owner = Environment.IsPrivilegedProcess ? "Debian-exim" : Environment.UserName;
@@ -40,6 +41,8 @@ internal sealed class EximServer : IAsyncDisposable
         Regex.Match((await File.ReadAllLinesAsync(LogFile)).Last(line => line.Contains(" <= ", StringComparison.Ordinal)), @" H=\(?([^ )]+)").Groups[1].Value;
 
     private string LogFile => Path.Combine(_folder, "log", "main");
+
+    private string LimitFile => Path.Combine(_folder, "limit");
 
     private string OffersFile => Path.Combine(_folder, "offers");
 
@@ -99,6 +102,11 @@ internal sealed class EximServer : IAsyncDisposable
 
     public Task SetPasswordAsync(string password) => File.WriteAllTextAsync(PasswordFile, password);
 
+    /// <summary>Makes the server refuse every recipient with a bare 550, as for an account that is over its limit.</summary>
+    public void BlockAccount() => File.WriteAllText(LimitFile, "");
+
+    public void UnblockAccount() => File.Delete(LimitFile);
+
     public async Task StopAsync()
     {
         if (_process is { } process)
@@ -141,17 +149,28 @@ internal sealed class EximServer : IAsyncDisposable
         deliver_drop_privilege = true
         keep_environment =
         host_lookup =
+        acl_smtp_mail = sender
         acl_smtp_rcpt = recipient
         acl_smtp_predata = text
         acl_smtp_data = message
 
         begin acl
+        sender:
+          deny message = 550 5.1.1 no such sender
+               senders = unknown@example.com
+          accept
         recipient:
+          deny message = this account has reached its hourly limit
+               condition = ${if exists {{{LimitFile}}} }
           {{(signsIn ? "deny message = 530 5.7.0 sign in first\n       !authenticated = *" : "")}}
-          deny message = nobody of this name here
+          deny message = 550 5.1.1 nobody of this name here
                local_parts = unknown
           deny message = relay not permitted
                local_parts = relayed
+          deny message = 550 5.1.8 the sender's domain does not exist
+               local_parts = bad-sender
+          defer message = 450 4.2.0 greylisted
+                local_parts = greylisted
           defer message = not now
                 local_parts = busy
           defer message = 421 closing the connection

@@ -1,6 +1,8 @@
 using System.Net.Http.Json;
+using System.Text;
 using System.Text.Json;
 using Webhook.Harness.Nodes;
+using Webhook.Tests.Security;
 
 namespace Webhook.Tests.Mail;
 
@@ -31,9 +33,11 @@ public sealed class MailServerTests : IDisposable
         Assert.Contains("with esmtpsa", mail.Headers["Received"], StringComparison.Ordinal);
         Assert.Equal("auto-generated", mail.Headers["Auto-Submitted"]);
 
-        var (refused, said, _) = await CommandRunner.RunAsync("mail", "test", "unknown@example.com", "--url", $"{node.Setup.Url}");
+        var (refused, said, complaint) =
+            await CommandRunner.RunAsync("mail", "test", "unknown@example.com", "--url", $"{node.Setup.Url}");
         Assert.Equal(1, refused);
-        Assert.Contains("550 nobody of this name here", said, StringComparison.Ordinal);
+        Assert.Contains("550 5.1.1 nobody of this name here", said, StringComparison.Ordinal);
+        Assert.Null(PlantedSecrets.FindIn(output + error + said + complaint));
 
         using (var byTlsPort = await StartAsync(server.TlsPort, "Always"))
         {
@@ -42,7 +46,8 @@ public sealed class MailServerTests : IDisposable
 
         using (var anonymous = await StartAsync(server.Port, "StartTls", "--Webhook:Mail:User=", "--Webhook:Mail:Password="))
         {
-            Assert.Contains("requires authentication", (await TestAsync(anonymous)).GetProperty("answer").GetString(), StringComparison.Ordinal);
+            var answer = (await TestAsync(anonymous)).GetProperty("answer").GetString();
+            Assert.Contains("requires authentication", answer, StringComparison.Ordinal);
         }
 
         await server.SetPasswordAsync("another-password");
@@ -51,12 +56,23 @@ public sealed class MailServerTests : IDisposable
         await FailsAsync("supports only XOAUTH2", "STARTTLS", "XOAUTH2");
         await FailsAsync("does not offer STARTTLS");
 
+        node.Terminate();
+        await node.ExitedAsync();
+        var log = string.Concat(Directory.GetFiles(_folder.Path, "*.log").Select(File.ReadAllText));
+        Assert.Contains("/v1/mail/test", log, StringComparison.Ordinal);
+        Assert.Null(PlantedSecrets.FindIn(log));
+        // The search would find the password, also as AUTH PLAIN sends it.
+        var login = Encoding.UTF8.GetBytes($"\0{EximServer.User}\0{EximServer.Password}");
+        Assert.NotNull(PlantedSecrets.FindIn(login));
+        Assert.NotNull(PlantedSecrets.FindIn(Convert.ToBase64String(login)));
+
         async Task FailsAsync(string fault, params string[] offers)
         {
             await server.OfferAsync(offers);
             var outcome = await TestAsync(node);
             Assert.False(outcome.GetProperty("sent").GetBoolean());
-            Assert.StartsWith($"127.0.0.1:{server.Port} {fault}", outcome.GetProperty("answer").GetString(), StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"127.0.0.1:{server.Port} {fault}", outcome.GetProperty("answer").GetString(), StringComparison.Ordinal);
         }
     }
 
@@ -67,10 +83,14 @@ public sealed class MailServerTests : IDisposable
         var node = new NodeProcess(new NodeSetup
         {
             Environment = new Dictionary<string, string> { ["SSL_CERT_FILE"] = trusted },
+            LogFile = Path.Combine(_folder.Path, $"{Guid.NewGuid()}.log"),
+            LogLevel = "Debug",
             Settings =
             [
-                "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={port}", $"--Webhook:Mail:Tls={tls}", "--Webhook:Mail:From=webhooks@example.com",
-                $"--Webhook:Mail:User={EximServer.User}", $"--Webhook:Mail:Password={EximServer.Password}", "--Webhook:Http:PublicUrl=https://webhooks.example.com", .. settings,
+                "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={port}", $"--Webhook:Mail:Tls={tls}",
+                "--Webhook:Mail:From=webhooks@example.com", $"--Webhook:Mail:User={EximServer.User}",
+                $"--Webhook:Mail:Password={EximServer.Password}", "--Webhook:Http:PublicUrl=https://webhooks.example.com",
+                .. settings,
             ],
         });
         await node.StartAsync();
@@ -80,6 +100,8 @@ public sealed class MailServerTests : IDisposable
     private static async Task<JsonElement> TestAsync(NodeProcess node)
     {
         using var answer = await node.Api.PostAsJsonAsync("/v1/mail/test", new { to = "operator@example.com" });
-        return await answer.Content.ReadFromJsonAsync<JsonElement>();
+        var json = await answer.Content.ReadAsStringAsync();
+        Assert.Null(PlantedSecrets.FindIn(json));
+        return JsonSerializer.Deserialize<JsonElement>(json);
     }
 }

@@ -28,6 +28,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Gate")]
     public async Task Each_outage_email_is_sent_once_despite_concurrent_sweeps_and_repeated_suspensions(bool isPostgreSql)
     {
         await using var server = await EximServer.StartAsync();
@@ -114,6 +115,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
         await using var node = await StartAsync(server);
         await SuspendAsync(node, "a", endpoint, "a@example.com");
+        using var emails = CollectEmails(node);
         using (var sweep = SweepOf(node, out var clock))
         {
             for (var i = 1; i <= 3; i++)
@@ -132,6 +134,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         }
 
         Assert.Equal("a@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
+        Assert.Equal(["failed", "failed", "failed", "sent"], TakeOutcomes(emails));
         Assert.Contains("available again", _log.LatestRecord.Message, StringComparison.Ordinal);
     }
 
@@ -141,8 +144,8 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
         await using var node = await StartAsync(server, isPostgreSql: false, "--Webhook:Mail:PerMinute=3");
-        string[] contacts = ["unknown@example.com", "busy@example.com", "late@example.com", "c@example.com", "d@example.com", "e@example.com"];
-        await Task.WhenAll(contacts.Select(contact => SuspendAsync(node, contact[..1] + "-1", endpoint, contact)));
+        string[] contacts = ["unknown", "busy", "late", "c", "d", "e"];
+        await Task.WhenAll(contacts.Select(name => SuspendAsync(node, name, endpoint, $"{name}@example.com")));
 
         using var sweep = SweepOf(node, out var clock);
         var counts = new List<int>();
@@ -156,78 +159,116 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         }
 
         Assert.Equal([2, 3, 3], counts);
-        Assert.Matches(
-            "subscription u-1.*550 nobody of this name here",
-            Assert.Single(_log.Collector.GetSnapshot(), line => line.Level == LogLevel.Warning).Message);
-    }
-
-    [Fact]
-    public async Task An_email_that_drops_the_connection_does_not_block_others()
-    {
-        await using var server = await EximServer.StartAsync();
-        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
-        await using var node = await StartAsync(server);
-        string[] contacts = ["closing@example.com", "well@example.com"];
-        await Task.WhenAll(contacts.Select(contact => SuspendAsync(node, contact[..1] + "-1", endpoint, contact)));
-
-        using var sweep = SweepOf(node, out var clock);
-        foreach (var minute in new[] { 2, 4 })
-        {
-            clock.Later = minute * Minute;
-            await sweep.RunOnceAsync(CancellationToken.None);
-        }
-
-        Assert.Equal("well@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
-    }
-
-    [Fact]
-    public async Task A_rejected_sender_limits_attempts_to_one_a_minute_and_the_emails_are_retried()
-    {
-        await using var server = await EximServer.StartAsync();
-        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
-        await using var node = await StartAsync(server);
-        string[] contacts = ["relayed@example.com", "unverified@example.com", "well@example.com"];
-        await Task.WhenAll(contacts.Select(contact => SuspendAsync(node, contact[..1] + "-1", endpoint, contact)));
-
-        using var sweep = SweepOf(node, out var clock);
-        var answers = new List<string>();
-        foreach (var minute in new[] { 2, 4, 6, 30, 32 })
-        {
-            clock.Later = minute * Minute;
-            await sweep.RunOnceAsync(CancellationToken.None);
-            answers.Add(string.Join('|', _log.Collector.GetSnapshot(clear: true).Select(line => line.Message.Split("Response: ")[^1])));
-        }
-
-        const string Relay = "550 relay not permitted";
-        const string Unverified = "554 Message rejected: Email address is not verified.";
-        Assert.Equal([Relay, Unverified, "", Relay, Unverified], answers);
-        Assert.Equal("well@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
+        Assert.Matches("subscription unknown; correct.*550 5.1.1", _log.LatestRecord.Message);
         Assert.Equal("webhooks.example.com", await server.GreetingAsync());
     }
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task A_quota_error_is_retried_and_counts_as_a_failure_only_once_a_second_mailbox_has_it()
+    public async Task Only_a_permanent_rejection_of_the_recipient_is_not_retried_after_15_minutes()
     {
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
         await using var node = await StartAsync(server);
-        using var emails = new MetricCollector<long>(
-            node.Services.GetRequiredService<IMeterFactory>(), WebhookMeter.Name, "webhook.emails");
-        await SuspendAsync(node, "a", endpoint, "quota-1@example.com");
-        await SuspendAsync(node, "b", endpoint, "quota-1@example.com");
-        await SuspendAsync(node, "c", endpoint, "quota-2@example.com");
-        await SuspendAsync(node, "d", endpoint, "well@example.com");
+        // In the order of the sweep. EximServer has each address's response.
+        (string Name, string Outcome)[] contacts =
+        [
+            ("busy", "failed"), ("closing", "failed"), ("greylisted", "refused"), ("late", "failed"), ("quota", "failed"),
+            ("relayed", "failed"), ("unknown", "refused"), ("unverified", "failed"), ("well", "sent"),
+        ];
+        await Task.WhenAll(contacts.Select(c => SuspendAsync(node, c.Name, endpoint, $"{c.Name}@example.com")));
+        using var emails = CollectEmails(node);
+        using var sweep = SweepOf(node, out var clock);
 
-        foreach (var minute in new[] { 2, 4, 6, 8, 30 })
+        clock.Later = 2 * Minute;
+        await sweep.RunOnceAsync(CancellationToken.None);
+        Assert.Equal(contacts.Select(c => c.Outcome), TakeOutcomes(emails));
+        Assert.Equal(
+            ["busy", "closing", "late", "quota", "relayed", "unknown", "unverified"],
+            _log.Collector.GetSnapshot(clear: true).Where(line => line.Level == LogLevel.Warning)
+                .Select(line => line.GetStructuredStateValue("Id")));
+
+        clock.Later = 16 * Minute;
+        await sweep.RunOnceAsync(CancellationToken.None);
+        Assert.Empty(TakeOutcomes(emails));
+
+        clock.Later = 17.1 * Minute;
+        await sweep.RunOnceAsync(CancellationToken.None);
+        Assert.Equal(
+            ["busy", "closing", "greylisted", "late", "quota", "relayed", "unverified"],
+            _log.Collector.GetSnapshot().Select(line => line.GetStructuredStateValue("Id")));
+    }
+
+    [Fact]
+    public async Task A_blocked_account_counts_as_failed_and_its_emails_are_sent_afterwards()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server);
+        await SuspendAsync(node, "a", endpoint, "a@example.com");
+        var certificate = TestCertificate.Create("client", days: 16);
+        var settings = JsonSerializer.Serialize(new
         {
-            await SweepAsync(node, minute * Minute);
+            callback_url = "https://127.0.0.1/hook",
+            contact_email = "b@example.com",
+            client_certificate = certificate.Pem,
+            client_key = certificate.Key,
+        });
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/b", settings);
+        await ListedAsync(node, row => row.Id == "b", "b exists");
+        using var emails = CollectEmails(node);
+
+        // One email is due each time: the outage, its reminder, and the certificate's expiry.
+        foreach (var days in new[] { 0.1, 1.2, 2.3 })
+        {
+            server.BlockAccount();
+            await SweepAsync(node, TimeSpan.FromDays(days));
+            server.UnblockAccount();
+            await SweepAsync(node, TimeSpan.FromDays(days) + (16 * Minute));
+            Assert.Equal(["failed", "sent"], TakeOutcomes(emails));
         }
 
-        Assert.Equal(
-            ["refused", "refused", "failed", "sent", "refused"],
-            emails.GetMeasurementSnapshot().Where(email => email.Value > 0).Select(email => $"{email.Tags["outcome"]}"));
-        Assert.Matches("subscription a.*sender.*recipient.*554 5.2.2", _log.LatestRecord.Message);
+        Assert.Equal(3, (await server.MailsAsync()).DistinctBy(mail => mail.Subject).Count());
+    }
+
+    [Fact]
+    public async Task A_rejected_sender_address_is_retried_even_with_the_code_of_an_unknown_recipient()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server, isPostgreSql: false, "--Webhook:Mail:From=unknown@example.com");
+        await SuspendAsync(node, "a", endpoint, "a@example.com");
+        using var emails = CollectEmails(node);
+
+        await SweepAsync(node, 2 * Minute);
+        await SweepAsync(node, 18 * Minute);
+
+        Assert.Equal(["failed", "failed"], TakeOutcomes(emails));
+        Assert.Matches("subscription a.*550 5.1.1.*Mail:From", _log.LatestRecord.Message);
+    }
+
+    [Fact]
+    public async Task A_sweep_ends_at_its_tenth_failure_so_thirty_bad_addresses_delay_an_email_by_three_sweeps()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server);
+        string[] names = ["relayed", "closing", "busy"];
+        await Task.WhenAll(
+            Enumerable.Range(0, 30).Select(i => SuspendAsync(node, $"bad-{i}", endpoint, $"{names[i % 3]}@example.com")));
+        await SuspendAsync(node, "a-refused", endpoint, "unknown@example.com");
+        await SuspendAsync(node, "well", endpoint, "well@example.com");
+        using var emails = CollectEmails(node);
+
+        var failures = new List<int>();
+        for (var minute = 2; minute <= 5; minute++)
+        {
+            await SweepAsync(node, minute * Minute);
+            failures.Add(TakeOutcomes(emails).Count(outcome => outcome == "failed"));
+        }
+
+        Assert.Equal([10, 10, 10, 0], failures);
+        Assert.Equal("well@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
     }
 
     [Fact]
@@ -245,17 +286,19 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
             client_key = certificate.Key,
         };
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", JsonSerializer.Serialize(settings));
-        for (var i = 0; i < StatusRules.MinLeftOut; i++)
+        for (var i = 0; i < 10; i++)
         {
             await node.SendAsync("customer-1", $"event-{i}");
         }
 
-        await ListedAsync(node, row => row.Facts?.Filter.LeftOut == StatusRules.MinLeftOut, "the filter passes nothing");
+        await ListedAsync(node, row => row.Facts?.Filter.LeftOut == 10, "the filter passes nothing");
         await SweepAsync(node, Minute);
-        await SweepAsync(node, TimeSpan.FromDays(1));
+        await SweepAsync(node, TimeSpan.FromDays(1.9));
         Assert.Contains("can be replayed until", Assert.Single(await server.MailsAsync()).TextBody, StringComparison.Ordinal);
 
-        await SweepAsync(node, TimeSpan.FromDays(3));
+        // The certificate now expires in less than 14 days.
+        await SweepAsync(node, TimeSpan.FromDays(2.1));
+        Assert.Equal(2, (await server.MailsAsync()).Count);
         await SweepAsync(node, TimeSpan.FromDays(20));
         var mails = await server.MailsAsync();
         Assert.Equal((2, 1), (mails.Count, mails.Count(mail => mail.Subject!.Contains("certificate", StringComparison.Ordinal))));
@@ -392,13 +435,22 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await sweep.RunOnceAsync(CancellationToken.None);
     }
 
+    private static MetricCollector<long> CollectEmails(ApiNode node) =>
+        new(node.Services.GetRequiredService<IMeterFactory>(), WebhookMeter.Name, "webhook.emails");
+
+    /// <summary>The outcomes that were counted since the previous call.</summary>
+    private static List<string> TakeOutcomes(MetricCollector<long> emails) =>
+        [.. emails.GetMeasurementSnapshot(clear: true).Where(e => e.Value > 0).Select(e => $"{e.Tags["outcome"]}")];
+
     private MailSweep SweepOf(ApiNode node, out LaterClock clock) =>
         ActivatorUtilities.CreateInstance<MailSweep>(node.Services, clock = new LaterClock(), _log);
 
     private static void AssertLinkOpens(ApiNode node, MimeMessage mail, string id)
     {
         Assert.Contains($"href=\"https://webhooks.example.com/link#{TokenOf(mail)}\"", mail.HtmlBody, StringComparison.Ordinal);
-        Assert.Equal(id, node.Services.GetRequiredService<CustomerLinks>().Decrypt(TokenOf(mail))?.Link.SubscriptionId);
+        var (link, until) = Assert.NotNull(node.Services.GetRequiredService<CustomerLinks>().Decrypt(TokenOf(mail)));
+        Assert.Equal(id, link.SubscriptionId);
+        Assert.Equal(DateTimeOffset.UtcNow.AddDays(30), until, TimeSpan.FromHours(1));
     }
 
     private static string TokenOf(MimeMessage mail) =>

@@ -153,7 +153,7 @@ public sealed class CustomerNoticesTests
     [Fact]
     public void Each_filter_that_passes_nothing_causes_one_email()
     {
-        var facts = Healthy with { Filter = new(StatusRules.MinLeftOut, Start, null) };
+        var facts = Healthy with { Filter = new(10, Start, null) };
         SentNotices sent = default;
         Assert.Null(Notify(ref sent, facts with { Filter = facts.Filter with { LeftOut = 9 } }, days: 0));
         Assert.Equal(CustomerNotice.FilterPassesNothing, Notify(ref sent, facts, days: 0));

@@ -18,7 +18,7 @@ public sealed class VerificationLimitTests
     {
         Assert.True(VerificationLimit.Unused.AllowedAt("typo") <= Start);
         var limit = VerificationLimit.Unused.Add("typo", Start);
-        Assert.Equal(Start + VerificationLimit.ResendDelay, limit.AllowedAt("typo"));
+        Assert.Equal(Start.AddMinutes(5), limit.AllowedAt("typo"));
         Assert.True(limit.AllowedAt("corrected") <= Start);
     }
 
@@ -36,7 +36,7 @@ public sealed class VerificationLimitTests
             }
         }
 
-        Assert.Equal(3 * VerificationLimit.MaxEmails, sent.Count);
-        Assert.All(sent.Zip(sent.Skip(VerificationLimit.MaxEmails), (first, next) => next - first), gap => Assert.True(gap >= TimeSpan.FromDays(1)));
+        Assert.Equal(3 * 5, sent.Count);
+        Assert.All(sent.Zip(sent.Skip(5), (first, next) => next - first), gap => Assert.True(gap >= TimeSpan.FromDays(1)));
     }
 }

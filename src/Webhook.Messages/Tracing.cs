@@ -14,6 +14,8 @@ public static class Tracing
     /// <summary>The activity tag with the event's id.</summary>
     public const string EventTag = "webhook.event.id";
 
+    private const string RejectionTag = "webhook.rejection.reason";
+
     /// <summary>The activity source for all spans.</summary>
     public static readonly ActivitySource Source = new(SourceName);
 
@@ -49,6 +51,9 @@ public static class Tracing
         && ContextOf(traceParent) is not null
             ? traceParent
             : null;
+
+    /// <summary>Adds a rejection's reason, if any. Its detail is left out, because that may quote the payload.</summary>
+    internal static void SetRejection(Activity? span, RejectReason? reason) => span?.SetTag(RejectionTag, reason?.ToString());
 
     /// <summary>
     /// Checks the separators. .NET's parser accepts any character between the parts, even a line break, which is invalid in an

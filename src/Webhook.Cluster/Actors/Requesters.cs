@@ -35,6 +35,7 @@ internal sealed class EventRequester(IActorRef sender, SubscriptionServices serv
             return new EventRequester(sender, services, span);
         }
 
+        Tracing.SetRejection(span, RejectReason.Overloaded);
         span?.Dispose();
         return null;
     }
@@ -60,6 +61,7 @@ internal sealed class EventRequester(IActorRef sender, SubscriptionServices serv
         services.Receipts.Record(receipt);
         sender.Tell(receipt is Rejected rejected ? rejected with { Learner = null, Lesson = null } : receipt);
         _writing?.Dispose();
+        Tracing.SetRejection(accepting, (receipt as Rejected)?.Reason);
         accepting?.Dispose();
     }
 }

@@ -128,7 +128,8 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     private void Admit(IncomingEvent incoming)
     {
         var rendered = incoming.Event;
-        using var activity = BeginSpan(ref rendered);
+        var span = BeginSpan(ref rendered);
+        incoming = incoming with { Event = rendered, Span = span };
         if (EventCheck.CheckIds(rendered) is not null)
         {
             // Run the full validation, so that the rejection also lists any errors in the payload.
@@ -136,7 +137,6 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
             return;
         }
 
-        incoming = incoming with { Event = rendered };
         if (_isClosed)
         {
             Reject(incoming, RejectReason.Overloaded, "This node is shutting down. Retry the event.");
@@ -176,6 +176,8 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         queue.Enqueue(incoming with { Event = rendered with { Payload = PayloadCopy(rendered.Payload) } });
         _waitingEvents++;
         _waitingBytes += rendered.Payload.Length;
+        // The span stays open during the lookup, so other events' spans must not become its children.
+        Activity.Current = null;
     }
 
     private void StartLookups()
@@ -275,6 +277,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         }
 
         _region.Tell(accept, replyTo);
+        incoming.Span?.Dispose();
     }
 
     private void Reject(IncomingEvent incoming, RejectReason reason, string detail) =>
@@ -284,6 +287,8 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     {
         _recorder.Record(rejected, incoming.Event.Payload);
         incoming.ReplyTo.Tell(rejected);
+        Tracing.SetRejection(incoming.Span, rejected.Reason);
+        incoming.Span?.Dispose();
     }
 
     /// <summary>
@@ -302,7 +307,11 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     /// <summary>Events from an actor on this node, which needs no batched receipts.</summary>
     internal sealed record LocalBatch(IReadOnlyList<RenderedEvent> Events) : INoSerializationVerificationNeeded;
 
-    private readonly record struct IncomingEvent(RenderedEvent Event, IActorRef ReplyTo, bool IsAlone = false);
+    private readonly record struct IncomingEvent(RenderedEvent Event, IActorRef ReplyTo, bool IsAlone = false)
+    {
+        /// <summary>Ends when the event is forwarded or rejected. Null if tracing is off.</summary>
+        public Activity? Span { get; init; }
+    }
 
     /// <summary>The result of a subscription lookup.</summary>
     /// <param name="Requested">The subscriptions, each with the number of events that were waiting when the query

@@ -20,6 +20,8 @@ internal static class LogSetup
         // KeyRingInitializer logs the same warning, with the fix.
         ["Logging:LogLevel:Microsoft.AspNetCore.DataProtection.KeyManagement.XmlKeyManager"] = nameof(LogLevel.Error),
         ["Logging:LogLevel:System.Net.Http"] = nameof(LogLevel.Warning),
+        // Otherwise the body of an OTLP record is the message's template, and a text search for an id finds nothing.
+        ["Logging:OpenTelemetry:IncludeFormattedMessage"] = bool.TrueString,
     };
 
     /// <summary>Adds the default settings. The host registers the console logger.</summary>

@@ -171,7 +171,9 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
         Interlocked.Increment(ref _activeCalls);
         try
         {
-            return await SendUntilFinalAsync(rendered, cancellation, stopping).ConfigureAwait(false);
+            var receipt = await SendUntilFinalAsync(rendered, cancellation, stopping).ConfigureAwait(false);
+            Tracing.SetRejection(activity, (receipt as Rejected)?.Reason);
+            return receipt;
         }
         catch (OperationCanceledException e) when (cancellation.IsCancellationRequested)
         {

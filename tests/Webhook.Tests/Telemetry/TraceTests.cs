@@ -89,6 +89,26 @@ public sealed class TraceTests
         Assert.DoesNotContain("Microsoft.AspNetCore.Hosting", node.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_span_of_a_sender_has_the_reason_for_a_rejection()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var spans = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == Tracing.SourceName,
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
+            ActivityStopped = spans.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { Url = $"{node.Http.BaseAddress}" });
+
+        await sender.SendAsync(Lessons.Sample("nobody", "event-1"));
+
+        var send = Assert.Single(spans, span => span.OperationName == "webhook send");
+        Assert.Equal("NoSubscription", send.GetTagItem("webhook.rejection.reason"));
+    }
+
     private static async Task HandOverAsync(NodeProcess node, string eventId, string traceParent)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/traced/events")

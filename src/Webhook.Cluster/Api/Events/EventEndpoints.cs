@@ -84,18 +84,21 @@ internal static class EventEndpoints
             return problem;
         }
 
-        var rendered = new RenderedEvent(id, eventId, bytes) { TraceParent = context.Request.Headers.TraceParent.ToString() };
+        var traceParent = Tracing.Checked(context.Request.Headers.TraceParent);
+        var rendered = new RenderedEvent(id, eventId, bytes) { TraceParent = traceParent };
+        using var span = LessonGateway.BeginSpan(ref rendered);
         var (canonical, rejected) = EventCheck.Check(rendered, SubscriptionField, IdHeader);
         if (canonical is null)
         {
             recorder.Record(rejected!, rendered.Payload);
-            return ApiResults.From(rejected!);
+            Tracing.SetRejection(span, rejected!.Reason);
+            return ApiResults.From(rejected);
         }
 
-        using var activity = LessonGateway.BeginSpan(ref canonical);
-        return ApiResults.From(
-            await client.SendAsync(
-                new AcceptEvent(id, eventId, canonical.Payload) { TraceParent = canonical.TraceParent }, context.RequestAborted));
+        var receipt = await client.SendAsync(
+            new AcceptEvent(id, eventId, canonical.Payload) { TraceParent = canonical.TraceParent }, context.RequestAborted);
+        Tracing.SetRejection(span, (receipt as Rejected)?.Reason);
+        return ApiResults.From(receipt);
     }
 
     private static async Task<IResult> ListAsync(

@@ -72,6 +72,10 @@ internal sealed class ForwardProxy
                     >= 500 => new ProxyException(
                         $"Proxy could not reach the endpoint (HTTP {status}). Check the host name and port, and that the "
                         + "endpoint's firewall allows requests from this service."),
+                    _ when IPAddress.TryParse(host, out _) => new ProxyException(
+                        $"Proxy denied the connection to port {port} of the IP address {host} (HTTP {status}). The proxy was "
+                        + "not given a host name, so allowing the name has no effect. This service's operators can allow the "
+                        + "address."),
                     _ => new ProxyException(
                         $"Proxy denied the connection to port {port} of this host (HTTP {status}). This service's operators "
                         + "can allow it."),

@@ -69,6 +69,23 @@ public sealed class ForwardProxyTests
         Assert.StartsWith("Proxy could not reach the endpoint (HTTP 5", result.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("127.0.0.1", false, "IP address 127.0.0.1")]
+    [InlineData("::1", false, "IP address [::1]")]
+    [InlineData("127.0.0.1", true, "this host")]
+    public async Task A_denial_says_whether_the_proxy_was_given_an_IP_address(string address, bool looksUpNames, string target)
+    {
+        await using var proxy = await ProxyServer.StartForwardAsync(rules: "ConnectPort 443");
+        await using var endpoint = new RawEndpoint(Thanks);
+        var options = new DeliveryOptions { Proxy = $"127.0.0.1:{proxy.Port}", ProxyLooksUpNames = looksUpNames };
+        var url = new Uri($"http://customer.invalid:{endpoint.Port}/hook");
+
+        var result = await PostAsync(url, options, new ScriptedNames([IPAddress.Parse(address)]), address);
+
+        Assert.StartsWith("Proxy denied", result.Error, StringComparison.Ordinal);
+        Assert.Contains(target, result.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Credentials_are_sent_and_never_shown()
     {

@@ -21,7 +21,7 @@ internal sealed class ProxyServer : IAsyncDisposable
     public string Log => File.ReadAllText(LogIn(_folder));
 
     /// <summary>Starts Tinyproxy, which programs use to reach others; with <paramref name="credentials"/> (name and password, with a blank between) it asks for them.</summary>
-    public static Task<ProxyServer> StartForwardAsync(string? credentials = null) => StartAsync(
+    public static Task<ProxyServer> StartForwardAsync(string? credentials = null, string rules = "") => StartAsync(
         "tinyproxy",
         (folder, port) => $"""
             Listen 127.0.0.1
@@ -30,6 +30,7 @@ internal sealed class ProxyServer : IAsyncDisposable
             LogLevel Connect
             LogFile "{LogIn(folder)}"
             {(credentials is null ? "" : $"BasicAuth {credentials}")}
+            {rules}
 
             """,
         file => ["-d", "-c", file]);

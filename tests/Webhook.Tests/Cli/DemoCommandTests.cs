@@ -12,12 +12,14 @@ public sealed class DemoCommandTests
     public async Task Demo_delivers_every_event_and_ignores_the_machines_configuration()
     {
         using var folder = new TempFolder();
+        await using var proxy = await ScriptedEndpoint.StartAsync();
         var (code, output, error) = await CommandRunner.RunProgramAsync(
             "dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, "demo"],
             ("TMPDIR", folder.Path), ("Webhook__Persistence__Provider", "PostgreSQL.15"), ("Webhook__ApiKeys__0__Name", "operations"),
             ("Webhook__ApiKeys__0__Role", "operator"), ("Webhook__ApiKeys__0__Key", "operator-key-0123456789abcdef0123456789"),
-            ("GITHUB_ACTIONS", "true"));
+            ("GITHUB_ACTIONS", "true"), ("HTTPS_PROXY", proxy.Url));
         Assert.True(code == 0, output + error);
+        Assert.DoesNotContain("HTTPS_PROXY", output + error, StringComparison.Ordinal);
         Assert.DoesNotContain('\e', output);
         var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
         Assert.EndsWith("5 accepted, 5 delivered, 0 lost", lines[^2], StringComparison.Ordinal);

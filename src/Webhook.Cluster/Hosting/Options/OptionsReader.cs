@@ -68,6 +68,14 @@ public static class OptionsReader
             warnings.Add("Webhook:Delivery:Enabled is false, so this node sends nothing and deletes no expired data.");
         }
 
+        // Keys ignore case, so this also finds https_proxy. The value may contain a password.
+        if (!string.IsNullOrEmpty(configuration["HTTPS_PROXY"]) && string.IsNullOrEmpty(options.Delivery.Proxy))
+        {
+            warnings.Add(
+                "HTTPS_PROXY or https_proxy is set, but deliveries ignore it and connect directly. To deliver through a proxy, "
+                    + "set Webhook:Delivery:Proxy.");
+        }
+
         if (options.Delivery.ProxyLooksUpNames)
         {
             warnings.Add(

@@ -15,6 +15,10 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
         "A firewall that inspects the body, such as ModSecurity, AWS WAF or Cloudflare, may have blocked this event. Check its "
         + "log, and exempt this URL from the rule. If the request did reach your code:";
 
+    private const string CharsetAdvice =
+        "A large event with non-Latin text is sent with “Content-Type: application/json; charset=utf-8”. Accept that charset "
+        + "parameter, instead of comparing the whole header with “application/json”.";
+
     public static readonly CheckRule MinimalEvent = new(
         "minimal_event", "Accepts an event with only the required fields",
         "Many real events have no score, start time or custom fields, and the email address can be empty. Treat these fields as "
@@ -89,6 +93,8 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
             { Outcome: Outcome.TransformationFailed } => Result(false, result, result.Error),
             { Status: 403 or 406 } when acceptsOthers && (this == LargeEvent || this == EscapedText) =>
                 Result(false, result, $"{ProblemOf(result)} {BodyFirewallAdvice} {Fix}"),
+            { Status: 415 } when acceptsOthers && this == LargeEvent =>
+                Result(false, result, $"{ProblemOf(result)} {CharsetAdvice}"),
             _ when acceptsOthers => Result(false, result, $"{ProblemOf(result)} {Fix}"),
             { Status: null } => Result(false, result, result.Error),
             _ => Result(false, result, $"{ProblemOf(result)} No test event was accepted. Send a test to see the full response."),

@@ -238,6 +238,17 @@ public sealed class CheckSequenceTests
         Assert.Equal(namesFirewall, failed.Advice!.Contains("ModSecurity", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(415, true)]
+    [InlineData(413, false)]
+    public async Task A_large_event_with_an_unsupported_media_type_points_to_the_charset(int status, bool namesCharset)
+    {
+        var result = await RunAsync(Bare, request => Response(request.Payload.Length > 16_000 ? status : 200));
+
+        var failed = Assert.Single(result.Checks, check => !check.Passed);
+        Assert.Equal(namesCharset, failed.Advice!.Contains("charset=utf-8", StringComparison.Ordinal));
+    }
+
     /// <summary>A receiver that has every safeguard for <paramref name="settings"/> except those named in <paramref name="flaws"/>.</summary>
     private static Func<CheckRequest, PostResult?> Receiver(SubscriptionSettings settings, string flaws)
     {

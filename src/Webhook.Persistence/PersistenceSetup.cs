@@ -12,19 +12,21 @@ public static class PersistenceSetup
 {
     /// <summary>
     /// A shard restarts if its write times out, and a rewrite of the SQLite file can block writes for longer than the default of
-    /// 5 s. This equals the journal's <c>call-timeout</c>. Servers keep the default, because failover times depend on it.
+    /// 5 s. This equals the journal's <c>call-timeout</c>. Clusters keep the default, even on SQLite, because the shard
+    /// coordinator also waits this long for a dead node, which delays a failover.
     /// </summary>
-    private const string EmbeddedShardingSettings = "akka.cluster.sharding.updating-state-timeout = 20s";
+    private const string StandaloneSqliteSettings = "akka.cluster.sharding.updating-state-timeout = 20s";
 
-    public static AkkaConfigurationBuilder WithPersistence(this AkkaConfigurationBuilder builder, Database database) =>
+    public static AkkaConfigurationBuilder WithPersistence(
+        this AkkaConfigurationBuilder builder, Database database, bool isStandalone = true) =>
         builder
             // Passed as a Setup because the options contain the connection string, and HOCON may be logged.
             .AddSetup(new DataOptionsSetup(database.Options))
             .AddSetup(new DatabaseSetup(database))
-            .AddHocon(BuildConfig(database.Engine), HoconAddMode.Prepend)
+            .AddHocon(BuildConfig(database.Engine, isStandalone), HoconAddMode.Prepend)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append);
 
-    private static Config BuildConfig(DatabaseEngine engine)
+    private static Config BuildConfig(DatabaseEngine engine, bool isStandalone)
     {
         // DatabaseSchema creates the tables. Akka.Persistence.Sql would recreate its indexes on every start, which locks the
         // whole table on PostgreSQL.
@@ -35,7 +37,7 @@ public static class PersistenceSetup
               journal.sql { {{plugin}}{{ClassSetting(engine.Plugins.Journal)}} }
               snapshot-store.sql { {{plugin}}{{ClassSetting(engine.Plugins.SnapshotStore)}} }
             }
-            {{(engine.IsEmbedded ? EmbeddedShardingSettings : "")}}
+            {{(engine.IsEmbedded && isStandalone ? StandaloneSqliteSettings : "")}}
             """);
     }
 

@@ -130,7 +130,7 @@ public static partial class Node
         AkkaConfigurationBuilder akka, IServiceProvider services, WebhookOptions options, Database database)
     {
         akka.WithWebhookNetwork(options.Cluster, options.Remoting, options.Delivery.Enabled)
-            .WithPersistence(database)
+            .WithPersistence(database, options.Cluster.IsStandalone)
             .WithWebhookSerializers(services.GetRequiredService<WebhookMeter>())
             .WithWebhookHealth(
                 services.GetRequiredService<JournalHealthCheck>(), services.GetRequiredService<JoinStatus>(),

@@ -11,6 +11,7 @@ using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Harness.Nodes;
 using Webhook.Messages;
 using Webhook.Persistence;
 
@@ -70,6 +71,17 @@ public sealed class SqliteRewriteTests
             ? config.GetTimeSpan("akka.persistence.journal.sql.circuit-breaker.call-timeout")
             : ClusterSharding.DefaultConfig().GetTimeSpan(Setting);
         Assert.Equal(expected, config.GetTimeSpan(Setting));
+    }
+
+    [Fact]
+    public async Task A_cluster_on_SQLite_keeps_the_short_sharding_timeout_that_its_failover_needs()
+    {
+        var port = Ports.Free();
+        await using var node = await ApiNode.StartAsync(
+            $"--Webhook:Remoting:Port={port}", $"--Webhook:Cluster:SeedNodes:0=akka.tcp://webhook@127.0.0.1:{port}");
+
+        var timeout = node.System.Settings.Config.GetTimeSpan("akka.cluster.sharding.updating-state-timeout");
+        Assert.Equal(TimeSpan.FromSeconds(5), timeout);
     }
 
     [Theory]

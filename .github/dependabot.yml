@@ -19,15 +19,10 @@ updates:
       - dependency-name: Microsoft.Extensions.*.Abstractions
         update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
 
-  # The major versions of the SDK and of the base images must change together with TargetFramework.
-  - package-ecosystem: dotnet-sdk
-    directory: /
-    schedule:
-      interval: monthly
-    ignore:
-      - dependency-name: "*"
-        update-types: ["version-update:semver-major"]
+  # There is no dotnet-sdk entry, because global.json names the minimum SDK. Raising it would lock out users of older SDKs,
+  # and .ci/oldest-sdk would follow it instead of failing.
 
+  # The major version of the base images must change together with TargetFramework.
   - package-ecosystem: docker
     directory: /docker
     schedule:

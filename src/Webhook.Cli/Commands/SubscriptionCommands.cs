@@ -4,10 +4,6 @@ using Webhook.Cli.Transfer;
 
 namespace Webhook.Cli;
 
-/// <summary>
-/// <c>subscription list | show | attempts | set | cancel | pause | resume | replay | test | secret | preview | link | unlink |
-/// contact | verify-contact | check | import | export</c>.
-/// </summary>
 internal static class SubscriptionCommands
 {
     private static readonly Argument<string> Id = ApiPath.SubscriptionArgument();

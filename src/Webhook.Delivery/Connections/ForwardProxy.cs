@@ -7,6 +7,9 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>Tunnels connections through an HTTP proxy with <c>CONNECT</c>, for networks without direct internet access.</summary>
+/// <remarks>
+/// <see cref="SocketsHttpHandler.Proxy"/> would send the host name, which the proxy could resolve to an unchecked IP address.
+/// </remarks>
 internal sealed class ForwardProxy
 {
     private const int MaxHeaderBytes = 8 * 1024;

@@ -27,6 +27,11 @@ internal sealed class DispatchSession(
 
     private const int MaxBufferedBytes = 4 * OutboxTable.MaxBytesPerRead;
 
+    /// <summary>A reason can have several kilobytes, and a command must fit into one MySQL packet.</summary>
+    private const int MaxRejectionsPerWrite = 250;
+
+    private const int MaxSkippedPolls = 10;
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RewindInterval = TimeSpan.FromSeconds(1);
 
@@ -36,7 +41,7 @@ internal sealed class DispatchSession(
 
     // Events that have a receipt but may still be in the table, because stopping can cancel their DELETE.
     private readonly List<SentEvent> _done = [];
-    private readonly Queue<SentEvent> _rejected = new();
+    private readonly List<SentEvent> _rejected = [];
 
     /// <summary>Keeps <see cref="PauseAsync"/>, which another task calls, out of a step.</summary>
     private readonly SemaphoreSlim _turn = new(1);
@@ -45,6 +50,7 @@ internal sealed class DispatchSession(
     private readonly SemaphoreSlim _rereading = new(1);
 
     private volatile bool _isPaused;
+    private bool _wasLastPollEmpty;
     private long _rewoundAt;
     private int _inFlight;
     private long _sendingSince;
@@ -154,7 +160,7 @@ internal sealed class DispatchSession(
             // A rejected copy is deleted too: its kept row remains, and 30 more days would extend the event's life.
             if (next is { Stored.IsResent: false, Receipt: Rejected { Reason: not RejectReason.NoSubscription } })
             {
-                _rejected.Enqueue(next);
+                _rejected.Add(next);
             }
             else
             {
@@ -166,16 +172,24 @@ internal sealed class DispatchSession(
         await table.RemoveAsync(_done, cancellation).ConfigureAwait(false);
         _done.ForEach(reporter.Report);
         _done.Clear();
-        while (_rejected.TryPeek(out var next))
+        while (_rejected.Count > 0)
         {
-            await table.MarkRejectedAsync(next.Stored.Id, (Rejected)next.Receipt, cancellation).ConfigureAwait(false);
-            reporter.Report(_rejected.Dequeue());
+            var batch = _rejected.Take(MaxRejectionsPerWrite).ToList();
+            await table.MarkRejectedAsync(batch, cancellation).ConfigureAwait(false);
+            _rejected.RemoveRange(0, batch.Count);
+            batch.ForEach(reporter.Report);
         }
 
         foreach (var (subscription, queue) in ended)
         {
             // Rethrows if sending failed.
             await queue.Sending.ConfigureAwait(false);
+            if (queue.PollsToSkip > 0 && !_wasLastPollEmpty)
+            {
+                queue.PollsToSkip--;
+                continue;
+            }
+
             _queues.Remove(subscription);
             _range.MoveBack(queue.ResumeAt);
             queue.Stop.Dispose();
@@ -268,6 +282,7 @@ internal sealed class DispatchSession(
         }
 
         _range.Advance(events);
+        _wasLastPollEmpty = events.Count == 0;
         return events;
     }
 
@@ -290,6 +305,11 @@ internal sealed class DispatchSession(
                     // Read only this row, which may have been erased. Ending the queue would make a poll scan the backlog.
                     (await RereadAsync(next.Id, stop).ConfigureAwait(false)).ForEach(queue.Unsent.Enqueue);
                     continue;
+                }
+
+                if (receipt is Rejected { Reason: RejectReason.Invalid or RejectReason.TooLarge })
+                {
+                    queue.PollsToSkip = Math.Min(queue.PollsToSkip + 1, MaxSkippedPolls);
                 }
 
                 _receipts.Enqueue(new SentEvent(next, receipt));
@@ -356,6 +376,12 @@ internal sealed class DispatchSession(
 
         /// <summary>The lowest row id that the subscription's unsent events can have.</summary>
         public long ResumeAt => Math.Min(RewindTo, Position);
+
+        /// <summary>
+        /// How many polls still leave the subscription out after the queue has ended, unless a poll finds nothing else. Invalid
+        /// rows are rejected without a round trip, so a backlog of them would otherwise fill every poll.
+        /// </summary>
+        public int PollsToSkip { get; set; }
 
         public CancellationTokenSource Stop => stop;
 

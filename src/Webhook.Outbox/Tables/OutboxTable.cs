@@ -225,13 +225,22 @@ internal sealed class OutboxTable
         }
     }
 
-    /// <summary>Marks an event as permanently rejected and stores the reason.</summary>
-    public Task MarkRejectedAsync(long id, Rejected rejection, CancellationToken cancellation)
+    /// <summary>Marks events as permanently rejected, each with its own reason, in one command.</summary>
+    public Task MarkRejectedAsync(IEnumerable<SentEvent> events, CancellationToken cancellation)
     {
-        var field = string.IsNullOrEmpty(rejection.Field) ? "" : $" ({rejection.Field})";
+        // Sorted, so that two instances cannot deadlock. Each statement names one id; see SqlDialect.MySql.
+        var sorted = events.OrderBy(sent => sent.Stored.Id).ToList();
         return _database.WriteAsync(
-            sql => $"UPDATE lesson_outbox SET reason = @reason, expires_at = {sql.NowPlus(Retention)} WHERE id = @id",
-            [("reason", ToAscii($"{rejection.Reason}{field}: {rejection.Detail}")), ("id", id)], cancellation);
+            sql => string.Concat(sorted.Select((sent, i) => sql.ForRows(
+                [sent.Stored.Id],
+                row => $"UPDATE lesson_outbox SET reason = @r{i}, expires_at = {sql.NowPlus(Retention)} WHERE {row}"))),
+            sorted.Select((sent, i) => ($"r{i}", (object?)Describe((Rejected)sent.Receipt))), cancellation);
+
+        static string Describe(Rejected rejection)
+        {
+            var field = string.IsNullOrEmpty(rejection.Field) ? "" : $" ({rejection.Field})";
+            return ToAscii($"{rejection.Reason}{field}: {rejection.Detail}");
+        }
     }
 
     /// <summary>Counts the unsent events, and updates the <see cref="BacklogAge"/> and the full queues in row 0.</summary>

@@ -19,6 +19,32 @@ public sealed class CheckpointRuleTests
         Assert.Equal(Noon.AddMilliseconds(expected), CheckpointRule.Decide(local, cluster, TimeSpan.FromDays(2), isFinal).Time);
     }
 
+    [Fact]
+    public void Resend_covers_receipts_until_ten_minutes_after_the_last_write()
+    {
+        // A checkpoint's time is five seconds before its write.
+        var local = new LocalCheckpoint("lessons", Noon.AddHours(1), Noon.AddSeconds(-5), null);
+        var restored = new CheckpointState("current", new Checkpoint(Noon.AddHours(-1), "former"));
+
+        var decision = CheckpointRule.Decide(local, restored, TimeSpan.FromDays(2), isFinal: false);
+
+        Assert.Equal(Noon.AddHours(-1), decision.ResendSince);
+        Assert.Equal(Noon.AddMinutes(10), decision.CoveredUntil);
+    }
+
+    [Theory]
+    [InlineData(23.9, true)]
+    [InlineData(24.1, false)]
+    public void Incomplete_status_expires_after_24_hours(double hours, bool isIncomplete)
+    {
+        var local = new LocalCheckpoint("lessons", Noon.AddHours(hours), Noon, IncompleteAt: Noon);
+        var cluster = new CheckpointState("epoch", new Checkpoint(Noon, "epoch"));
+
+        var decision = CheckpointRule.Decide(local, cluster, TimeSpan.FromDays(2), isFinal: false);
+
+        Assert.Equal(isIncomplete, decision.IncompleteAt is not null);
+    }
+
     [Theory]
     [InlineData("a copy wrote a later time", 0, 0, 4, "current", 3)]
     [InlineData("a copy with a slow clock wrote an earlier time", 0, 0, -60, "current", 3)]

@@ -37,6 +37,9 @@ public sealed class ForeignRowsTests(ServiceDatabases databases) : IClassFixture
         var reasons = (await database.ReasonsAsync()).Select(reason => reason.Split(' ', ':')[0]);
         Assert.Equal(["Invalid", "Invalid", "Invalid", "Invalid", "TooLarge"], reasons);
         Assert.Contains(sender.Rendered, sent => sent.EventId == "good");
+        await Eventually.TrueAsync(
+            () => service.Log.Collector.GetSnapshot().Any(line => line.Message.Contains("lines", StringComparison.Ordinal)),
+            "the id with a line break is logged");
         Assert.DoesNotContain(service.Log.Collector.GetSnapshot(), line => line.Message.Contains('\n', StringComparison.Ordinal));
     }
 

@@ -1,9 +1,10 @@
+using System.Collections.Concurrent;
 using System.Data.Common;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Testing;
 using MySqlConnector;
 using Npgsql;
 using Webhook.Harness.Databases;
@@ -119,7 +120,9 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     public async Task Rejected_event_does_not_fail_its_transaction_and_is_logged_once_and_kept_for_30_days(string kind)
     {
         var database = await databases.NewAsync(kind);
-        _cluster.Answer = e => e.SubscriptionId == "nobody" ? new Rejected("nobody", e.EventId, RejectReason.NoSubscription, null, "") : null;
+        _cluster.Answer = e => e.SubscriptionId == "nobody"
+            ? new Rejected("nobody", e.EventId, RejectReason.NoSubscription, null, "")
+            : null;
         var lesson = Lessons.Sample("customer-1", "event-1");
         LessonCompleted[] wrong =
         [
@@ -138,24 +141,32 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
             await database.UntilHandedOverAsync();
             await Eventually.TrueAsync(() => service.Log.Collector.Count == wrong.Length + 1, "each rejection is logged");
             Assert.Equal(wrong.Length, service.Log.Collector.GetSnapshot().Count(line => line.Level == LogLevel.Warning));
-            Assert.DoesNotContain(service.Log.Collector.GetSnapshot(), line => line.Message.Contains("report_card_url", StringComparison.Ordinal));
+            Assert.DoesNotContain(
+                service.Log.Collector.GetSnapshot(), line => line.Message.Contains("report_card_url", StringComparison.Ordinal));
         }
 
         Assert.Equal(
-            ["Invalid (lesson.title): ", "Invalid (event_id): ", "Invalid (event_id): ", "Invalid (subscription_id): ", "Invalid (report_card_url): ", "TooLarge: ", "TooLarge: "],
+            [
+                "Invalid (lesson.title): ", "Invalid (event_id): ", "Invalid (event_id): ", "Invalid (subscription_id): ",
+                "Invalid (report_card_url): ", "TooLarge: ", "TooLarge: ",
+            ],
             (await database.ReasonsAsync()).Select(reason => reason[..(reason.IndexOf(": ", StringComparison.Ordinal) + 2)]));
         Assert.True(refused.GetMeasurementSnapshot().Count >= wrong.Length);
+        var in30Days = DateTimeOffset.UtcNow.AddDays(30);
+        Assert.Equal(wrong.Length, await database.CountExpiringAsync(in30Days.AddHours(-1), in30Days.AddHours(1)));
 
         await using (var service = await ServiceInstance.StartAsync(database.Connect, _cluster))
         {
             await database.CommitAsync(service.Outbox, lesson with { EventId = "event-2" });
             await database.UntilHandedOverAsync();
             Assert.Equal(0, service.Log.Collector.Count);
-            await service.Table.DeleteExpiredAsync(CancellationToken.None);
             Assert.Equal(wrong.Length, (await database.ReasonsAsync()).Count);
-            await database.ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2000-01-01 00:00:00' WHERE reason IS NOT NULL");
-            await service.Table.DeleteExpiredAsync(CancellationToken.None);
-            Assert.Empty(await database.ReasonsAsync());
+        }
+
+        await database.ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2000-01-01 00:00:00' WHERE reason IS NOT NULL");
+        await using (await ServiceHost.StartAsync(database.Connect, _cluster))
+        {
+            await Eventually.TrueAsync(async () => await database.ReasonsAsync() is [], "the service deletes the expired rows");
         }
     }
 
@@ -176,13 +187,15 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
         {
             for (var round = 0; round < 3; round++)
             {
-                await database.CommitAsync(outbox, Enumerable.Range(0, 20).Select(i => Lessons.Sample($"customer-{i}", $"event-{round}")));
-                await database.CommitAsync(outbox, Lessons.Sample("customer-1", "not an id"));
+                await database.CommitAsync(
+                    outbox, Enumerable.Range(0, 20).Select(i => Lessons.Sample($"customer-{i}", $"event-{round}")));
+                await database.CommitAsync(outbox, Enumerable.Repeat(Lessons.Sample("customer-1", "not an id"), 20));
                 await outbox.AddAsync(Lessons.Sample("import", $"event-{round + 2}"), import);
                 await database.UntilHandedOverAsync();
             }
 
-            Assert.False(await new OutboxTable(database.Connect).TryLeaseAsync("standby", CancellationToken.None).WaitAsync(timeout));
+            Assert.False(await new OutboxTable(database.Connect).TryLeaseAsync("standby", default).WaitAsync(timeout));
+            Assert.Equal(60, (await database.ReasonsAsync()).Count);
             foreach (var id in await database.ReadAsync("SELECT id FROM lesson_outbox WHERE reason IS NOT NULL"))
             {
                 await database.ExecuteAsync($"UPDATE lesson_outbox SET expires_at = '2000-01-01 00:00:00' WHERE id = {id}");
@@ -245,19 +258,30 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     {
         var database = await databases.NewAsync(ServiceDatabases.PostgreSql);
         var (first, second) = (new FakeLessonEventSender(), new FakeLessonEventSender());
-        await using var later = await StartFirstAsync();
-        await database.CommitAsync(later.Outbox, Lessons.Sample("customer-1", "event-2"));
+        // The holder leaves event-2 in the table, where the standby could find it.
+        await using var holder = await ServiceInstance.StartAsync(
+            database.Connect, new SilentSender(first, e => e.EventId == "event-2"),
+            times: DispatchTimes.Default with { SilenceLimit = TimeSpan.FromHours(1) });
+        await database.CommitAsync(holder.Outbox, Lessons.Sample("customer-1", "event-1"));
+        await database.UntilHandedOverAsync();
+        // An instance that does not get the lease tries to insert row 0.
+        await database.ExecuteAsync("""
+            CREATE TABLE attempts (id bigint);
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO attempts VALUES (0); RETURN NEW; END';
+            CREATE TRIGGER note BEFORE INSERT ON lesson_outbox FOR EACH ROW WHEN (NEW.id = 0) EXECUTE FUNCTION note()
+            """);
+
+        await using var standby = await ServiceHost.StartAsync(database.Connect, second);
+        await database.CommitAsync(standby.Outbox, Lessons.Sample("customer-1", "event-2"));
+        await database.ExecuteAsync("DELETE FROM attempts");
+        await Eventually.TrueAsync(
+            async () => (await database.ReadAsync("SELECT id FROM attempts")).Count >= 2, "the standby asks for the lease twice");
+        Assert.Empty(second.Rendered);
+
+        await holder.DisposeAsync();
         await database.UntilHandedOverAsync();
         Assert.Equal(["event-1"], first.Rendered.Select(e => e.EventId));
         Assert.Equal(["event-2"], second.Rendered.Select(e => e.EventId));
-
-        async Task<ServiceInstance> StartFirstAsync()
-        {
-            await using var service = await ServiceInstance.StartAsync(database.Connect, first);
-            await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
-            await database.UntilHandedOverAsync();
-            return await ServiceInstance.StartAsync(database.Connect, second);
-        }
     }
 
     [Theory]
@@ -279,22 +303,27 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite);
         await database.ExecuteAsync("DROP TABLE lesson_outbox");
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddFakeLogging();
-        builder.Services.AddSingleton<ILessonEventSender>(_cluster).AddLessonOutbox(database.Connect);
-        using var host = builder.Build();
-        await host.StartAsync();
-        var (log, outbox) = (host.Services.GetFakeLogCollector(), host.Services.GetRequiredService<LessonOutbox>());
-        await Eventually.TrueAsync(() => Lines().Count > 0, "the missing table is logged");
-        await outbox.CreateTableAsync();
-        await database.CommitAsync(outbox, Lessons.Sample("customer-1", "event-1"));
-        await database.UntilHandedOverAsync();
-        await Eventually.TrueAsync(() => Lines().Count > 1, "the recovery is logged");
-        await host.StopAsync();
-        Assert.Equal([LogLevel.Warning, LogLevel.Information], Lines().Select(line => line.Level));
-        Assert.Contains("LessonOutbox.CreateTableAsync", Lines()[0].Message, StringComparison.Ordinal);
+        var statements = new ConcurrentQueue<string>();
+        await using var service = await ServiceHost.StartAsync(Connect, _cluster);
+        await Eventually.TrueAsync(
+            () => statements.Count(sql => sql.StartsWith("ROLLBACK", StringComparison.Ordinal)) >= 3,
+            "the dispatcher has failed three times");
 
-        List<FakeLogRecord> Lines() => [.. log.GetSnapshot().Where(line => line.Category == typeof(LessonOutbox).FullName)];
+        await service.Outbox.CreateTableAsync();
+        await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
+        await database.UntilHandedOverAsync();
+
+        await Eventually.TrueAsync(() => service.Log.Count > 1, "the recovery is logged");
+        Assert.Equal([LogLevel.Warning, LogLevel.Information], service.Log.Select(line => line.Level));
+        Assert.Contains("LessonOutbox.CreateTableAsync", service.Log[0].Message, StringComparison.Ordinal);
+
+        DbConnection Connect()
+        {
+            var connection = (SqliteConnection)database.Connect();
+            connection.Open();
+            SQLitePCL.raw.sqlite3_trace(connection.Handle, (object _, string sql) => statements.Enqueue(sql), null);
+            return connection;
+        }
     }
 
     [Fact]

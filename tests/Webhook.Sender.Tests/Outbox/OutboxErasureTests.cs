@@ -1,5 +1,6 @@
 using System.Data.Common;
 using System.Text.RegularExpressions;
+using Microsoft.Extensions.DependencyInjection;
 using MySqlConnector;
 using Webhook.Messages;
 using Webhook.Outbox;
@@ -7,6 +8,7 @@ using Webhook.Outbox;
 namespace Webhook.Tests.Outbox;
 
 [HasSystemTests]
+[Trait("Category", "Gate")]
 public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private const string Id = @"CORP\ann";
@@ -80,12 +82,16 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
     public async Task Erasure_reads_every_batch_of_every_database_even_without_a_table_of_kept_events(string kind)
     {
         ServiceDatabase[] both = [await databases.NewAsync(kind), await databases.NewAsync(ServiceDatabases.Sqlite)];
-        var outbox = new LessonOutbox(both.Select(database => new OutboxTable(database.Connect)), null);
-        await both[0].CommitAsync(outbox, [.. Enumerable.Repeat(EventOf("other", Others[0]), OutboxDatabase.BatchSize), EventOf("last", Ann)]);
+        await using var services = new ServiceCollection().AddLessonOutbox(both[0].Connect).AddLessonOutbox(both[1].Connect)
+            .BuildServiceProvider();
+        var outbox = services.GetRequiredService<LessonOutbox>();
+        await both[0].CommitAsync(
+            outbox, [.. Enumerable.Repeat(EventOf("other", Others[0]), OutboxDatabase.BatchSize), EventOf("last", Ann)]);
         await both[1].CommitAsync(outbox, EventOf("first", Ann));
 
         Assert.Equal(2, await outbox.EraseLearnerAsync(email: "Ann Lee <ann@example.com>"));
         Assert.Equal(OutboxDatabase.BatchSize, (await SubscriptionsInAsync(both[0], "lesson_outbox")).Count);
+        Assert.Empty(await SubscriptionsInAsync(both[1], "lesson_outbox"));
     }
 
     [Fact]
@@ -99,7 +105,7 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
         await using var connection = await database.OpenAsync();
         await using var dispatcher = await connection.BeginTransactionAsync();
         await using var keep = OutboxDatabase.CreateCommand(connection, dispatcher, KeptTable.Keep(SqlDialect.PostgreSql, sent), []);
-        await keep.ExecuteNonQueryAsync();
+        Assert.Equal(1, await keep.ExecuteNonQueryAsync());
 
         var erasing = outbox.EraseLearnerAsync(id: Id);
         await Eventually.TrueAsync(

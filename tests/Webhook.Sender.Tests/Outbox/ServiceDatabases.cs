@@ -79,6 +79,16 @@ internal sealed record ServiceDatabase(Func<DbConnection> Connect)
     /// <summary>The reasons of the rejected events, in row order.</summary>
     public Task<List<string>> ReasonsAsync() => ReadAsync("SELECT reason FROM lesson_outbox WHERE reason IS NOT NULL ORDER BY id");
 
+    public Task<List<string>> KeptIdsAsync() => ReadAsync("SELECT event_id FROM lesson_outbox_kept ORDER BY id");
+
+    /// <summary>Inserts a kept event with an id such as <c>47-hours-old</c>.</summary>
+    public Task InsertKeptAsync(int hoursAgo) => ExecuteAsync(
+        "INSERT INTO lesson_outbox_kept (id, subscription_id, event_id, payload, accepted, received_at) "
+            + $"VALUES ({hoursAgo}, 'a', '{hoursAgo}-hours-old', '', TRUE, {ToSql(DateTimeOffset.UtcNow.AddHours(-hoursAgo))})");
+
+    public async Task<int> CountExpiringAsync(DateTimeOffset from, DateTimeOffset until) =>
+        (await ReadAsync($"SELECT id FROM lesson_outbox WHERE expires_at BETWEEN {ToSql(from)} AND {ToSql(until)}")).Count;
+
     /// <summary>Waits until the outbox has no unsent events.</summary>
     public Task UntilHandedOverAsync() => Eventually.TrueAsync(
         async () => await ReadAsync("SELECT count(*) FROM lesson_outbox WHERE expires_at IS NULL") is ["0"], "no event waits in the outbox");
@@ -96,5 +106,11 @@ internal sealed record ServiceDatabase(Func<DbConnection> Connect)
         }
 
         return values;
+    }
+
+    private string ToSql(DateTimeOffset time)
+    {
+        using var connection = Connect();
+        return (connection is NpgsqlConnection ? SqlDialect.PostgreSql : SqlDialect.Sqlite).Literal(time);
     }
 }

@@ -24,17 +24,28 @@ public sealed class WaitingRowsTests(ServiceDatabases databases) : IClassFixture
     public async Task A_waiting_event_that_was_erased_is_not_sent_when_the_queue_has_room()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite);
-        _cluster.Answer = e => _isFull || e.EventId == "erased" ? Full(e) : null;
-        await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, times: Fast);
-        await database.CommitAsync(service.Outbox, Lessons.Sample("full", "erased"), Lessons.Sample("full", "next"));
-        await Eventually.TrueAsync(() => _cluster.Rendered.Count >= 2, "the oldest event is retried");
-        Assert.All(_cluster.Rendered, sent => Assert.Equal("erased", sent.EventId));
+        var outbox = new LessonOutbox(database.Connect);
+        var erased = Lessons.Sample("full", "erased") with { User = new User("ann", "Ann", "ann@example.com") };
+        await database.CommitAsync(outbox, erased, Lessons.Sample("full", "next"));
+        var accepted = new ConcurrentQueue<string>();
+        _cluster.Answer = e => _isFull ? Full(e) : Accept(e);
+        using var session = StartSession(new OutboxTable(database.Connect), backoff: TimeSpan.FromSeconds(2));
+        // SQLite and the fake are synchronous, so the backoff has just begun when the step returns.
+        await session.StepAsync();
+        Assert.Equal(["erased"], Sent("full").Distinct());
 
-        await database.ExecuteAsync("DELETE FROM lesson_outbox WHERE event_id = 'erased'");
+        Assert.Equal(1, await outbox.EraseLearnerAsync(id: "ann"));
         _isFull = false;
 
-        await database.UntilHandedOverAsync();
-        Assert.Equal("next", _cluster.Rendered[^1].EventId);
+        await StepUntilAsync(session, () => accepted.Contains("next"), "the next event is sent");
+        await session.EndAsync();
+        Assert.Equal(["next"], accepted);
+
+        Accepted Accept(RenderedEvent e)
+        {
+            accepted.Enqueue(e.EventId);
+            return new Accepted(e.SubscriptionId, e.EventId);
+        }
     }
 
     [Fact]
@@ -147,8 +158,8 @@ public sealed class WaitingRowsTests(ServiceDatabases databases) : IClassFixture
         },
         what);
 
-    private DispatchSession StartSession(OutboxTable table) =>
-        new(table, _cluster, new ReceiptReporter(NullLogger.Instance), Fast.FullQueueBackoff, CancellationToken.None);
+    private DispatchSession StartSession(OutboxTable table, TimeSpan? backoff = null) =>
+        new(table, _cluster, new ReceiptReporter(NullLogger.Instance), backoff ?? Fast.FullQueueBackoff, CancellationToken.None);
 
     private List<string> Sent(string subscription) =>
         [.. _cluster.Rendered.Where(e => e.SubscriptionId == subscription).Select(e => e.EventId)];

@@ -322,10 +322,11 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
     public async Task Sender_without_checkpoints_is_logged_once_unless_the_option_is_off(bool autoResend, int warnings)
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
-        await using var service = await ServiceInstance.StartAsync(database.Connect, new Wrapper(_cluster), Keep, autoResend);
+        await using var service = await StartHostAsync(database, new Wrapper(_cluster), autoResend);
         await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
         await database.UntilHandedOverAsync();
-        Assert.Equal(warnings, Warnings(service).Count(line => line.Contains(nameof(ICheckpointClient), StringComparison.Ordinal)));
+        var logged = service.Log.Where(line => line.Level == LogLevel.Warning);
+        Assert.Equal(warnings, logged.Count(line => line.Message.Contains(nameof(ICheckpointClient), StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -344,14 +345,19 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
         Assert.NotNull((await service.Table.Checkpoints.ReadAsync(default)).LastWritten);
     }
 
-    [Fact]
-    public async Task No_checkpoint_is_requested_with_the_option_off()
+    [Theory]
+    [InlineData(null, true)]
+    [InlineData(false, false)]
+    public async Task Checkpoints_are_requested_by_default_but_not_with_the_option_off(bool? autoResend, bool areRequested)
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
-        await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, autoResend: false);
-        await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
-        await database.UntilHandedOverAsync();
-        Assert.Equal(0, _cluster.Reads);
+        await using (var service = await StartHostAsync(database, _cluster, autoResend))
+        {
+            await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
+            await database.UntilHandedOverAsync();
+        }
+
+        Assert.Equal(areRequested, _cluster.Reads > 0);
     }
 
     [Fact]
@@ -380,6 +386,13 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
 
     private static Task SetReceivedAsync(ServiceDatabase database, string eventId, TimeSpan fromNow) =>
         database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {At(fromNow)} WHERE event_id = '{eventId}'");
+
+    private static Task<ServiceHost> StartHostAsync(ServiceDatabase database, ILessonEventSender cluster, bool? autoResend) =>
+        ServiceHost.StartAsync(database.Connect, cluster, options =>
+        {
+            options.KeepAccepted = Keep;
+            options.AutoResend = autoResend ?? options.AutoResend;
+        });
 
     private Task<ServiceInstance> StartAsync(ServiceDatabase database) => ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: Fast);
 

@@ -232,7 +232,7 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task Resent_events_are_counted_by_receipt_and_a_rejected_copy_is_not_kept_for_longer()
+    public async Task Resent_events_are_counted_by_receipt_and_even_a_rejected_copy_renews_its_kept_row()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
         var (counted, isThisTest) = (new ConcurrentQueue<string>(), new AsyncLocal<bool> { Value = true });
@@ -245,8 +245,12 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
             }
         });
         listener.EnableMeasurementEvents(OutboxMetrics.Resent);
-        await SendAsync(database, _cluster, Lessons.Sample("a", "known"), Lessons.Sample("a", "lost"), Lessons.Sample("a", "changed"), Lessons.Sample("late", "lost"));
+        await SendAsync(
+            database, _cluster, Lessons.Sample("a", "known"), Lessons.Sample("a", "lost"), Lessons.Sample("a", "changed"),
+            Lessons.Sample("late", "lost"));
         Assert.Empty(counted);
+        var firstReceipt = Literal(ServiceDatabases.Sqlite, Yesterday.AddHours(1));
+        await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {firstReceipt}");
 
         var restored = Without("late");
         await restored.SendAsync(Lessons.Sample("a", "known"));
@@ -254,10 +258,14 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         await OutboxOf(database).ResendAsync(Yesterday);
         var log = await SendAsync(database, restored);
 
-        Assert.Equal(["1 receipt=accepted", "1 receipt=conflict", "1 receipt=duplicate", "1 receipt=no_subscription"], counted.Distinct().Order());
+        Assert.Equal(
+            ["1 receipt=accepted", "1 receipt=conflict", "1 receipt=duplicate", "1 receipt=no_subscription"],
+            counted.Distinct().Order());
         Assert.Contains(log, line => line.Contains("Conflict", StringComparison.Ordinal));
         Assert.Empty(await database.ReasonsAsync());
-        Assert.Equal(4, (await ReadKeptAsync(database)).Count);
+        Assert.Equal(
+            ["known", "lost", "changed", "lost"],
+            await database.ReadAsync($"SELECT event_id FROM lesson_outbox_kept WHERE received_at > {firstReceipt} ORDER BY id"));
     }
 
     [Fact]

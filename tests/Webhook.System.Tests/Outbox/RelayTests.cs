@@ -102,6 +102,23 @@ public sealed class RelayTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public async Task A_relay_deletes_kept_events_after_its_keep_period_and_no_sooner()
+    {
+        var connection = (await new SharedPostgres().NewDatabaseAsync()).ConnectionString;
+        var database = new ServiceDatabase(() => new NpgsqlConnection(connection));
+        await new OutboxTable(database.Connect, TimeSpan.FromDays(3)).CreateAsync(default);
+        await database.InsertKeptAsync(hoursAgo: 71);
+        await database.InsertKeptAsync(hoursAgo: 73);
+        await using var proxy = await EventBlockingProxy.StartAsync();
+
+        using var relay = new RelayProcess(connection, proxy.Setup, keep: "3d");
+
+        await Eventually.TrueAsync(async () => (await database.KeptIdsAsync()).Count < 2, () => $"it purges:\n{relay.Output}");
+        Assert.Equal(["71-hours-old"], await database.KeptIdsAsync());
+    }
+
+    [Fact]
     public async Task An_expired_rejection_is_deleted_on_a_machine_that_has_just_booted()
     {
         Linux.Require("a time namespace");

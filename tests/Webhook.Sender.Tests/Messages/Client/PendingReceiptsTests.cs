@@ -105,9 +105,15 @@ public sealed class PendingReceiptsTests : IDisposable
     public async Task Cancelling_one_call_does_not_affect_others()
     {
         using var wait = await _receipts.AddAsync(Event, CancellationToken.None);
+        using var other = await _receipts.AddAsync(Event with { EventId = "event-2" }, CancellationToken.None);
+        var otherReceipt = other.ReceiptAsync(Long, CancellationToken.None);
         using var given = new CancellationTokenSource();
         var receipt = wait.ReceiptAsync(Long, given.Token);
         await given.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => receipt.WaitAsync(Long));
+
+        var accepted = new Accepted("customer-1", "event-2");
+        other.Set(accepted);
+        Assert.Equal(accepted, await otherReceipt.WaitAsync(Long));
     }
 }

@@ -61,6 +61,25 @@ public sealed class HttpTransportTests
     }
 
     [Fact]
+    public async Task No_request_exceeds_the_100_KB_that_a_firewall_must_allow()
+    {
+        var sizes = new ConcurrentBag<int>();
+        await using var node = await HttpGatewayNode.StartAsync(Accept);
+        node.Intercept = (_, body) =>
+        {
+            sizes.Add(body.Length);
+            return Task.FromResult(false);
+        };
+        await using var sender = Connect(node);
+        var large = Lessons.Sample(Id, "event") with { Lesson = new Lesson("1", new string('a', 5_000)) };
+
+        var sending = Enumerable.Range(0, 100).Select(i => sender.SendAsync(large with { EventId = $"event-{i}" }));
+        await Task.WhenAll(sending).WaitAsync(WaitTimeout);
+
+        Assert.InRange(sizes.Max(), 5_000, 100_000);
+    }
+
+    [Fact]
     public async Task Events_keep_their_order_through_failed_requests_and_a_small_body_limit()
     {
         var requests = 0;
@@ -171,8 +190,8 @@ public sealed class HttpTransportTests
     }
 
     [Theory]
-    [InlineData("webhooks.example.com", null, "Url")]
-    [InlineData("akka.tcp://webhook@node-1:4053", null, "Url")]
+    [InlineData("hush.example.com", null, "Url")]
+    [InlineData("akka.tcp://hush@node-1:4053", null, "Url")]
     [InlineData("https://ann:hush@webhooks.example.com", null, "Url")]
     [InlineData("https://webhooks.example.com?key=hush", null, "Url")]
     [InlineData("https://webhooks.example.com", "Bearer hush", "ApiKey")]
@@ -180,7 +199,8 @@ public sealed class HttpTransportTests
     [InlineData(" ", "hush", "Url")]
     public void Invalid_option_is_named_without_its_value(string url, string? apiKey, string option)
     {
-        var error = Assert.Throws<ArgumentException>(() => LessonEventSender.Connect(new LessonEventSenderOptions { Url = url, ApiKey = apiKey }));
+        var error = Assert.Throws<ArgumentException>(
+            () => LessonEventSender.Connect(new LessonEventSenderOptions { Url = url, ApiKey = apiKey }));
         Assert.Contains(option, error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("hush", error.Message, StringComparison.Ordinal);
     }

@@ -152,6 +152,13 @@ internal sealed class TokenClient : IDisposable
         var buffer = new byte[MaxResponseBytes];
         var body = buffer.AsMemory(
             0, await stream.ReadAtLeastAsync(buffer, MaxResponseBytes, throwOnEndOfStream: false, deadline));
+        return ReadResponse(response, body, secret, basic, _clock.GetTimestamp());
+    }
+
+    /// <summary>Interprets a token server's response. The credentials that were sent are redacted from errors.</summary>
+    internal static (TokenResult? Token, TokenError? Error) ReadResponse(
+        HttpResponseMessage response, ReadOnlyMemory<byte> body, string secret, string? basic, long receivedAt)
+    {
         var json = Parse(body);
         if (ResponseReader.FindFirewall(response) is { } firewall)
         {
@@ -162,7 +169,7 @@ internal sealed class TokenClient : IDisposable
 
         if (response.IsSuccessStatusCode)
         {
-            return (ReadToken(json, (int)response.StatusCode), null);
+            return (ReadToken(json, (int)response.StatusCode, receivedAt), null);
         }
 
         var code = GetText(json, "error");
@@ -180,7 +187,7 @@ internal sealed class TokenClient : IDisposable
                     .Excerpt));
     }
 
-    private TokenResult ReadToken(JsonElement json, int status)
+    private static TokenResult ReadToken(JsonElement json, int status, long receivedAt)
     {
         if (GetText(json, "access_token") is not { } token || InvisibleCharacters.Find(token) is not null)
         {
@@ -197,7 +204,7 @@ internal sealed class TokenClient : IDisposable
         {
             // Refresh early, so that the token does not expire in transit.
             Lifetime = TimeSpan.FromSeconds(0.9 * seconds),
-            At = _clock.GetTimestamp(),
+            At = receivedAt,
         };
     }
 
@@ -229,11 +236,21 @@ internal sealed class TokenClient : IDisposable
         }
     }
 
-    private static string? GetText(JsonElement json, string name) =>
-        json.ValueKind == JsonValueKind.Object
-        && json.TryGetProperty(name, out var value)
-        && value.ValueKind is JsonValueKind.String or JsonValueKind.Number
-        && value.ToString() is { Length: > 0 } text
-            ? text
-            : null;
+    private static string? GetText(JsonElement json, string name)
+    {
+        try
+        {
+            return json.ValueKind == JsonValueKind.Object
+                && json.TryGetProperty(name, out var value)
+                && value.ValueKind is JsonValueKind.String or JsonValueKind.Number
+                && value.ToString() is { Length: > 0 } text
+                    ? text
+                    : null;
+        }
+        catch (InvalidOperationException)
+        {
+            // Strings are decoded lazily, and may not be valid Unicode, such as a description in Latin-1.
+            return null;
+        }
+    }
 }

@@ -51,7 +51,7 @@ internal sealed record TokenError(int Status, string? Code, string Excerpt)
             null, $"the token server returned HTTP {Status}{(isStandard ? $" {Code}" : "")}.{Advice}",
             IsTransient ? ErrorKind.EndpointSetup : ErrorKind.WrongAuthorization)
         {
-            Excerpt = Excerpt.Length > 0 || isStandard ? Excerpt : Code ?? "",
+            Excerpt = Excerpt.Length > 0 || isStandard ? Excerpt : ResponseBody.ToOneLine(Code ?? ""),
         };
     }
 

@@ -78,6 +78,9 @@ internal sealed record ResponseBody(string Text, string Excerpt, bool IsPage)
             text, ToExcerpt(IsLong(raw) && ExtractMessages(raw) is { } texts ? redactor.Redact(texts) : text), IsPage: false);
     }
 
+    /// <summary>Replaces line breaks and other control characters with spaces.</summary>
+    public static string ToOneLine(string text) => new([.. text.Select(c => char.IsControl(c) ? ' ' : c)]);
+
     private static bool IsHtml(string text, HttpContentHeaders? headers) =>
         text.Contains('<', StringComparison.Ordinal)
         && text.AsSpan().TrimStart() is not ['{' or '[', ..]
@@ -226,6 +229,6 @@ internal sealed record ResponseBody(string Text, string Excerpt, bool IsPage)
             text = Truncation.Truncate(text, text.Length - 1);
         }
 
-        return new string([.. text.Select(c => char.IsControl(c) ? ' ' : c)]);
+        return ToOneLine(text);
     }
 }

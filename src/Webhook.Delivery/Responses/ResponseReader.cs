@@ -111,7 +111,7 @@ internal static class ResponseReader
                 new EndpointRedirect(summary.Status, request.CallbackUrl, to, summary.Header("Set-Cookie").Length > 0));
         // Redact before truncating, or the start of a truncated secret would remain.
         var target = Truncation.Shorten(
-            SecretRedactor.For(request).Redact(to?.AbsoluteUri ?? location), MaxRedirectTargetLength);
+            ResponseBody.ToOneLine(SecretRedactor.For(request).Redact(to?.AbsoluteUri ?? location)), MaxRedirectTargetLength);
         return (kind, $"{status}. The endpoint redirects to {target}. Redirects are not followed{advice}");
     }
 

@@ -69,10 +69,12 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
 
     private static bool IsKnown(string field) => field == ImportSecrets.Field || SubscriptionCsv.HasField(field);
 
-    private static bool IsAscii(JsonNode? node) =>
-        node is JsonObject fields
-            ? fields.Aggregate(true, (isAscii, field) => IsAscii(field.Value) && isAscii)
-            : node?.GetValueKind() != JsonValueKind.String || Ascii.IsValid(node.GetValue<string>());
+    private static bool IsAscii(JsonNode? node) => node switch
+    {
+        JsonObject fields => fields.Aggregate(true, (isAscii, field) => IsAscii(field.Value) && isAscii),
+        JsonArray items => items.Aggregate(true, (isAscii, item) => IsAscii(item) && isAscii),
+        _ => node?.GetValueKind() != JsonValueKind.String || Ascii.IsValid(node.GetValue<string>()),
+    };
 
     /// <summary>Reads the first array, so that both an export and a plain list of subscriptions work.</summary>
     private static ImportFile ParseJson(byte[] json, bool ignoreUnknown)

@@ -77,7 +77,7 @@ internal static partial class SubscriptionCsv
 
     public static ImportFile Read(string text, bool ignoreUnknown = false)
     {
-        string[] separators = text is ['s', 'e', 'p', '=', var named and not ('"' or '\r' or '\n'), ..]
+        string[] separators = text is ['s', 'e', 'p', '=', var named and not (' ' or '"' or '\r' or '\n'), ..]
             ? [$"{named}"]
             : [",", ";", "\t", "|"];
         foreach (var separator in separators)

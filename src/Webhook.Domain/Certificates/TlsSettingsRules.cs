@@ -225,6 +225,9 @@ internal static class TlsSettingsRules
             throw new FormatException($"The root certificate is missing. Add the certificate of {top.Issuer} and any CA above.");
         }
 
+        // Public keys are parsed lazily. Reject a malformed key now, before it makes the warnings fail.
+        _ = MissingRootWarnings(file.Certificates);
+
         var expiry = root.NotAfter.ToUniversalTime();
         return expiry > now
             ? CertificateList.ToPem(certificates)

@@ -5,7 +5,8 @@ namespace Webhook.Fuzz;
 /// <summary>Has the product's assemblies in a published folder tell AFL++ which branches an input took.</summary>
 internal static class Instrumentation
 {
-    private static readonly string[] Assemblies = ["Webhook.Messages.dll", "Webhook.Domain.dll", "Webhook.Delivery.dll", "Webhook.Cluster.dll"];
+    private static readonly string[] Assemblies =
+        ["Webhook.Messages.dll", "Webhook.Domain.dll", "Webhook.Delivery.dll", "Webhook.Cli.dll", "Webhook.Cluster.dll"];
 
     /// <summary>What runs beside an input by itself: timers, gauges and the node's start would look like coverage of that input.</summary>
     private static readonly string[] Excluded =

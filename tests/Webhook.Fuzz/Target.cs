@@ -18,7 +18,7 @@ internal static class Target
             stream.CopyTo(input);
             // Leaves a trace: afl-fuzz gives up where an input takes no branch of the product, as a call that the server itself refuses.
             _ = Ids.CheckEventId("-");
-            surface.Try(input.ToArray());
+            surface.TryWithinLimit(input.ToArray());
         });
     }
 }

@@ -14,7 +14,7 @@ internal static class Trial
         {
             try
             {
-                surface.Try(File.ReadAllBytes(file));
+                surface.TryWithinLimit(File.ReadAllBytes(file));
             }
             catch (Exception e)
             {

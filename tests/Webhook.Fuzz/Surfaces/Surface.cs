@@ -10,10 +10,19 @@ public abstract class Surface : IDisposable
         ["api"] = () => new ApiSurface(),
         ["parsers"] = () => new ParserSurface(),
         ["journal"] = () => new JournalSurface(),
+        ["response"] = () => new ResponseSurface(),
+        ["token"] = () => new TokenSurface(),
+        ["expression"] = () => new ExpressionSurface(),
+        ["import"] = () => new ImportSurface(),
+        ["database-url"] = () => new DatabaseUrlSurface(),
+        ["certificate"] = () => new CertificateSurface(),
     };
 
     /// <summary>The surfaces' names.</summary>
     public static IReadOnlyCollection<string> Names => All.Keys;
+
+    /// <summary>The CPU time that one input may take in instrumented code.</summary>
+    protected virtual TimeSpan CpuLimit => TimeSpan.FromSeconds(1);
 
     /// <summary>The surface of this name, ready to take inputs one after the other.</summary>
     /// <exception cref="ArgumentException">There is none.</exception>
@@ -23,6 +32,26 @@ public abstract class Surface : IDisposable
 
     /// <summary>Gives the product <paramref name="input"/> and checks what is promised of any input.</summary>
     public abstract void Try(byte[] input);
+
+    /// <summary>Also fails if the input is slow. Measures the whole process, so tests call <see cref="Try"/>.</summary>
+    public void TryWithinLimit(byte[] input)
+    {
+        if (Measure() <= CpuLimit)
+        {
+            return;
+        }
+
+        // The first run may have included JIT compilation.
+        var time = Measure();
+        Promise(time <= CpuLimit, $"No input is slow, but this input took {time.TotalSeconds:0.0} s of CPU time.");
+
+        TimeSpan Measure()
+        {
+            var start = Environment.CpuUsage.TotalTime;
+            Try(input);
+            return Environment.CpuUsage.TotalTime - start;
+        }
+    }
 
     /// <inheritdoc />
     public void Dispose()

@@ -13,6 +13,12 @@ public sealed class SurfaceTests
     [InlineData("payload", 8_000)]
     [InlineData("parsers", 15_000)]
     [InlineData("journal", 3_000)]
+    [InlineData("response", 3_000)]
+    [InlineData("token", 3_000)]
+    [InlineData("expression", 1_000)]
+    [InlineData("import", 2_000)]
+    [InlineData("database-url", 3_000)]
+    [InlineData("certificate", 1_000)]
     [InlineData("api", 100)]
     public void Whatever_the_bytes_what_is_promised_of_any_input_holds(string name, int inputs)
     {

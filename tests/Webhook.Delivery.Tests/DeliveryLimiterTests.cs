@@ -94,22 +94,26 @@ public sealed class DeliveryLimiterTests
         Assert.Equal(PerNode, granted);
     }
 
-    [Fact]
-    public void Slow_POSTs_are_limited_too()
+    [Theory]
+    [InlineData(1, 50, 400)]
+    [InlineData(20, 500, 2_000)]
+    public void Slow_POSTs_are_limited_to_eight_times_the_host_setting_and_four_times_the_node_setting(
+        int hosts, int atFirst, int atMost)
     {
         var clock = new FakeTimeProvider();
-        using var limiter = new DeliveryLimiter(PerNode, PerHost, clock);
-        for (var i = 0; i < 200; i++)
+        using var limiter = new DeliveryLimiter(perNode: 500, perHost: 50, clock);
+        for (var i = 0; i < 3_000; i++)
         {
-            limiter.Enter($"host-{i % 2}", Begin, isAfterTimeout: false, static _ => { });
+            limiter.Enter($"host-{i % hosts}", Begin, isAfterTimeout: false, static _ => { });
         }
 
+        Assert.Equal(atFirst, limiter.InFlight);
         for (var i = 0; i < 100; i++)
         {
             clock.Advance(TimeSpan.FromMilliseconds(100));
         }
 
-        Assert.Equal(DeliveryLimiter.MaxInFlight(PerNode), limiter.InFlight);
+        Assert.Equal(atMost, limiter.InFlight);
     }
 
     [Fact]

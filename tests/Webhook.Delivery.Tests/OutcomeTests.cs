@@ -305,9 +305,16 @@ public sealed class OutcomeTests
     [InlineData(SocketError.TooManyOpenSockets, "file handle")]
     [InlineData(SocketError.NoBufferSpaceAvailable, "memory")]
     [InlineData(SocketError.AddressNotAvailable, "port")]
-    [InlineData(SocketError.ConnectionRefused, null)]
-    public void Node_faults_are_distinguished_from_endpoint_failures(SocketError error, string? lack) =>
-        Assert.Contains(lack ?? "", NodeFaultException.From(error, AddressFamily.InterNetwork)?.Message ?? "", StringComparison.Ordinal);
+    public void Lack_of_resources_is_a_node_fault(SocketError error, string lack)
+    {
+        var fault = NodeFaultException.From(error, AddressFamily.InterNetwork);
+        Assert.Contains(lack, fault?.Message, StringComparison.Ordinal);
+        Assert.Equal(ErrorKind.NodeFault, FailureText.KindOf(new HttpRequestException("Connection failed.", fault)));
+    }
+
+    [Fact]
+    public void Refused_connection_is_not_a_node_fault() =>
+        Assert.Null(NodeFaultException.From(SocketError.ConnectionRefused, AddressFamily.InterNetwork));
 
     [Fact]
     public async Task Untrusted_certificate_fails_with_a_reason()

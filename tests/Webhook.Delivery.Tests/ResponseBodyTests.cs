@@ -20,15 +20,32 @@ public sealed class ResponseBodyTests
         Assert.Contains("[secret]", excerpt, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(240)]
-    [InlineData(16_368)]
-    public async Task Truncated_echo_is_redacted(int before)
+    [Fact]
+    public async Task Echo_is_redacted_before_the_excerpt_is_cut()
     {
-        var excerpt = await ExcerptOfAsync($"{new string('.', before)}{Authorization}{new string('.', 300)}");
-        Assert.DoesNotContain("tok", excerpt, StringComparison.Ordinal);
-        Assert.True(Encoding.UTF8.GetByteCount(excerpt) <= 256, $"{Encoding.UTF8.GetByteCount(excerpt)} bytes");
+        var dots = new string('.', 240);
+        Assert.Equal($"{dots}[secret]........", await ExcerptOfAsync($"{dots}{Authorization}{dots}"));
     }
+
+    [Fact]
+    public async Task Truncated_echo_is_redacted() =>
+        Assert.Equal("you sent [secret]", await ExcerptOfAsync("you sent token-of"));
+
+    [Theory]
+    [InlineData(200, 4 * 1024)]
+    [InlineData(500, 16 * 1024)]
+    public async Task Body_is_read_up_to_4_KiB_after_a_2xx_and_otherwise_up_to_16_KiB(int status, int limit)
+    {
+        var page = "<html>".PadRight(limit - 3) + "123456";
+        await using var endpoint = new RawEndpoint($"HTTP/1.1 {status} Any\r\nContent-Length: {page.Length}\r\n\r\n{page}");
+        Assert.Equal("123", (await Posting.PostAsync(endpoint.Url)).Excerpt);
+    }
+
+    [Theory]
+    [InlineData(31, "body")]
+    [InlineData(32, "")]
+    public async Task Reading_stops_after_32_KiB_of_headers(int kibibytes, string excerpt) =>
+        Assert.Equal(excerpt, await ExcerptOfAsync("body", $"X-Padding: {new string('x', kibibytes * 1024)}\r\n"));
 
     [Fact]
     public async Task Control_characters_and_broken_UTF_8_are_replaced_and_256_bytes_are_kept()
@@ -63,20 +80,21 @@ public sealed class ResponseBodyTests
     public async Task Truncated_compressed_body_is_decompressed(string kind, string header)
     {
         var text = string.Join(' ', Enumerable.Range(0, 3_000).Select(i => $"line {i * 7919}"));
-        using var packed = new MemoryStream();
-        await using (Stream stream = kind switch
-        {
-            "gzip" => new GZipStream(packed, CompressionLevel.Fastest, true),
-            "br" => new BrotliStream(packed, CompressionLevel.Fastest, true),
-            "raw" => new DeflateStream(packed, CompressionLevel.Fastest, true),
-            _ => new ZLibStream(packed, CompressionLevel.Fastest, true),
-        })
-        {
-            await stream.WriteAsync(Encoding.UTF8.GetBytes(text));
-        }
-
+        var packed = Compress(kind, text);
         Assert.True(packed.Length > 8_000, "It is longer than what is read.");
-        Assert.Equal(text[..256], await ExcerptOfAsync(Encoding.Latin1.GetString(packed.ToArray()), header));
+        Assert.Equal(text[..256], await ExcerptOfAsync(Encoding.Latin1.GetString(packed), header));
+    }
+
+    [Theory]
+    [InlineData("gzip", "gzip")]
+    [InlineData("deflate", "deflate")]
+    [InlineData("raw", "deflate")]
+    [InlineData("br", "br")]
+    public void Only_16_KiB_of_a_compression_bomb_are_decompressed(string kind, string encoding)
+    {
+        using var content = new ByteArrayContent([]) { Headers = { ContentEncoding = { encoding } } };
+        var body = ResponseBody.Read(Compress(kind, new string('x', 1024 * 1024)), new SecretRedactor(), content.Headers);
+        Assert.Equal(16 * 1024, body.Text.Length);
     }
 
     [Theory]
@@ -154,6 +172,23 @@ public sealed class ResponseBodyTests
     [InlineData("X-Source", "9f8e7d6c5b4a", "9f8e7d6c5b4a is unknown", "[secret] is unknown")]
     public void Custom_header_values_are_redacted_only_if_they_look_like_keys(string name, string value, string said, string? shown) =>
         Assert.Equal(shown ?? said, Redacted(null, HeaderCollection.None.With(name, new Secret(value)), said));
+
+    private static byte[] Compress(string kind, string text)
+    {
+        using var packed = new MemoryStream();
+        using (Stream stream = kind switch
+        {
+            "gzip" => new GZipStream(packed, CompressionLevel.Fastest, true),
+            "br" => new BrotliStream(packed, CompressionLevel.Fastest, true),
+            "raw" => new DeflateStream(packed, CompressionLevel.Fastest, true),
+            _ => new ZLibStream(packed, CompressionLevel.Fastest, true),
+        })
+        {
+            stream.Write(Encoding.UTF8.GetBytes(text));
+        }
+
+        return packed.ToArray();
+    }
 
     private static string Redacted(string? authorization, HeaderCollection headers, string text)
     {

@@ -26,17 +26,12 @@ public sealed class TokenCacheTests
     }
 
     [Fact]
-    public async Task New_token_is_fetched_after_a_settings_change_or_a_failure()
+    public async Task New_token_is_fetched_after_a_settings_change()
     {
         var tokens = Cache(TimeSpan.FromMinutes(1));
         await tokens.GetAsync(Client);
         await tokens.GetAsync(Client with { Scope = "events" });
         Assert.Equal(2, _asked);
-
-        tokens = Cache(TimeSpan.Zero);
-        await tokens.GetAsync(Client);
-        await tokens.GetAsync(Client);
-        Assert.Equal(4, _asked);
     }
 
     [Fact]

@@ -94,6 +94,18 @@ public sealed class TokenServerTests : IDisposable
     }
 
     [Fact]
+    public async Task Failed_token_request_is_not_cached()
+    {
+        await using var server = await ScriptedEndpoint.StartAsync(_ => 503);
+        Assert.Equal(Outcome.Failed, (await PostAsync(server)).Outcome);
+
+        server.Answer = _ => new Reply(200, Token);
+
+        Assert.Equal(Outcome.Delivered, (await PostAsync(server)).Outcome);
+        Assert.Equal(["Bearer t0ken-1"], TokensSentTo(server));
+    }
+
+    [Fact]
     public async Task Every_test_gets_a_new_token_and_leaves_the_cached_token_alone()
     {
         await using var server = await StartIssuerAsync(_ => 200);

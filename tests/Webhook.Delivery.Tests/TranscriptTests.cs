@@ -13,12 +13,16 @@ public sealed class TranscriptTests
     [Fact]
     public async Task Transcript_shows_the_raw_request_with_secrets_masked()
     {
-        await using var endpoint = new RawEndpoint("HTTP/1.1 422 Unprocessable Content\r\nX-Reason: none\r\nContent-Length: 8\r\n\r\nno\nthank");
+        await using var endpoint = new RawEndpoint(
+            "HTTP/1.1 422 Unprocessable Content\r\nX-Reason: none\r\nContent-Length: 8\r\n\r\nno\nthank");
         using var poster = Posting.Poster();
-        var result = await poster.PostAsync(Posting.Request(endpoint.Url, Authorization, isTest: true, Secret), CancellationToken.None);
+        var result = await poster.PostAsync(
+            Posting.Request(endpoint.Url, Authorization, isTest: true, Secret), CancellationToken.None);
         var (request, response) = (result.Transcript!.Request!, result.Transcript.Response!);
-        var shown = string.Join("\r\n", [request.StartLine, .. request.Headers.Select(h => $"{h.Name}: {h.Value}"), "", request.Body]);
-        Assert.Equal(Encoding.UTF8.GetString(Assert.Single(endpoint.Requests)).Replace(Authorization, "[secret]", StringComparison.Ordinal), shown);
+        var shown = string.Join(
+            "\r\n", [request.StartLine, .. request.Headers.Select(h => $"{h.Name}: {h.Value}"), "", request.Body]);
+        var sent = Encoding.UTF8.GetString(Assert.Single(endpoint.Requests));
+        Assert.Equal(sent.Replace(Authorization, "[secret]", StringComparison.Ordinal), shown);
         Assert.Equal(("HTTP/1.1 422 Unprocessable Content", "no\nthank"), (response.StartLine, response.Body));
         Assert.Contains(new HttpHeaderText("X-Reason", "none"), response.Headers);
     }
@@ -27,12 +31,15 @@ public sealed class TranscriptTests
     [InlineData("Bearer hush+hush/42=?")]
     [InlineData("{\"authorization\":\"Bearer hush\\u002Bhush/42=?\"}")]
     [InlineData("<html><body>Bearer <b>hush&#x2B;hush</b>/42=?</body></html>")]
+    [InlineData("Bearer%20hush%2Bhush%2F42%3D%3F")]
     [InlineData("QmVhcmVyIGh1c2graHVzaC80Mj0/")]
     public async Task Echoed_secrets_are_redacted(string body)
     {
-        await using var endpoint = new RawEndpoint($"HTTP/1.1 200 OK\r\nX-Got: {Authorization}\r\nX-Key: {Secret}\r\nContent-Length: {body.Length}\r\n\r\n{body}");
+        await using var endpoint = new RawEndpoint(
+            $"HTTP/1.1 200 OK\r\nX-Got: {Authorization}\r\nX-Key: {Secret}\r\nContent-Length: {body.Length}\r\n\r\n{body}");
         using var poster = Posting.Poster();
-        var result = await poster.PostAsync(Posting.Request(endpoint.Url, Authorization, isTest: true, Secret), CancellationToken.None);
+        var result = await poster.PostAsync(
+            Posting.Request(endpoint.Url, Authorization, isTest: true, Secret), CancellationToken.None);
         Assert.Equal("X-Got", result.Transcript!.Response!.Headers[0].Name);
         var all = JsonSerializer.Serialize(result);
         Assert.DoesNotContain("hush", all, StringComparison.OrdinalIgnoreCase);

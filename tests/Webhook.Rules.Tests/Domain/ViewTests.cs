@@ -98,9 +98,10 @@ public class ViewTests
         var subscription = TestSubscription.Active();
         subscription.HoldsRecords = true;
         subscription.Accept("a");
-        Assert.Equal(0, subscription.View.Undelivered);
+        var query = new GetSubscription(TestSubscription.Id);
+        Assert.Equal(0, Assert.IsType<SubscriptionView>(subscription.Do(query)).Undelivered);
         subscription.Confirm();
-        Assert.Equal(1, subscription.View.Undelivered);
+        Assert.Equal(1, Assert.IsType<SubscriptionView>(subscription.Do(query)).Undelivered);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using Webhook.Domain;
@@ -66,6 +67,23 @@ public sealed class TlsSettingsRulesTests
             Assert.Equal(field, rejection.Field);
             Assert.Contains(word, rejection.Detail, StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData(1_024, "client_certificate")]
+    [InlineData(2_048, null)]
+    public void An_RSA_key_needs_2048_bits(int bits, string? rejectedField)
+    {
+        using var key = RSA.Create(bits);
+        using var certificate = new CertificateRequest("CN=Client", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var change = SettingsChange.None with
+        {
+            ClientCertificate = certificate.ExportCertificatePem(),
+            ClientKey = new Secret(key.ExportPkcs8PrivateKeyPem()),
+        };
+
+        Assert.Equal(rejectedField, Normalize(change).Rejection?.Field);
     }
 
     [Fact]

@@ -17,6 +17,13 @@ public sealed class DelayRulesTests
     }
 
     [Fact]
+    public void A_result_is_late_from_five_minutes()
+    {
+        Assert.Null(DelayRules.Summarize(DeliveredAfter(TimeSpan.FromSeconds(299))));
+        Assert.NotNull(DelayRules.Summarize(DeliveredAfter(TimeSpan.FromSeconds(300))));
+    }
+
+    [Fact]
     public void An_outage_that_covers_the_delay_is_its_only_cause()
     {
         var delay = Describe(DeliveredAfter(66 * Hour), Outage(Friday - Hour, 67 * Hour))!;

@@ -109,7 +109,7 @@ public sealed class EventComparisonTests
     public void Payloads_that_are_not_lessons_can_be_compared(string payload) => Assert.NotNull(Say(Some(3, payload), Some(5)));
 
     [Fact]
-    public void Thousands_of_fields_are_compared_quickly()
+    public void Thousands_of_rare_fields_are_compared_in_bounded_memory()
     {
         var many = Enumerable.Range(0, 60).Select(i => Lesson(i, (e, n) =>
         {
@@ -118,7 +118,9 @@ public sealed class EventComparisonTests
                 Custom(e)[$"f{n}-{field}"] = field;
             }
         })).ToList();
+        var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.Empty(Say(many[..30], many[30..]));
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 250_000_000);
     }
 
     [Fact]

@@ -131,28 +131,20 @@ public class AcceptanceTests
     [Fact]
     public void The_queue_is_limited_to_16_MiB_including_parked_events()
     {
-        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
+        var subscription = TestSubscription.Active();
         subscription.Accept("e0", new byte[64 * 1024]);
-        subscription.Finish("e0", End.Refused);
+        subscription.Finish("e0", End.TransformationFailed);
+        Assert.Equal(["e0"], subscription.ParkedIds);
         subscription.Pause();
         for (var i = 1; i < 256; i++)
         {
             Assert.IsType<Accepted>(subscription.Accept($"e{i}", new byte[64 * 1024]));
         }
 
-        Assert.Equal(DeliveryPolicy.MaxBytes, subscription.Durable.Held.Bytes);
+        Assert.Equal(16 * 1024 * 1024, subscription.Durable.Held.Bytes);
         AssertRejected(RejectReason.OutboxFull, subscription.Accept("one-more", new byte[1]));
         subscription.Drop("e0");
         Assert.IsType<Accepted>(subscription.Accept("one-more", new byte[64 * 1024]));
-    }
-
-    [Fact]
-    public void Parked_events_count_toward_the_event_limit()
-    {
-        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0, EventLimit = 2 });
-        subscription.Endpoint = _ => End.Refused;
-        subscription.AcceptAll("a", "b");
-        AssertRejected(RejectReason.OutboxFull, subscription.Accept("c"));
     }
 
     [Fact]

@@ -46,6 +46,15 @@ public class RateLimitTests
     }
 
     [Fact]
+    public void Retry_After_holds_requests_for_at_most_an_hour()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        subscription.Finish("a", End.Busy(TimeSpan.FromDays(1), 503));
+        Assert.Equal(TimeSpan.FromHours(1), subscription.FiresAt);
+    }
+
+    [Fact]
     public void A_429_counts_as_a_failure_after_one_interval()
     {
         var subscription = TestSubscription.Active();

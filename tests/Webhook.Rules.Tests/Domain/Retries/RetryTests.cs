@@ -93,14 +93,18 @@ public class RetryTests
     [Fact]
     public void A_retry_sends_the_oldest_event_that_is_not_deferred()
     {
-        var subscription = TestSubscription.Active();
-        subscription.AcceptAll("a", "b", "c");
-        subscription.Finish("a", End.Refused);
-        subscription.Seconds(1);
+        var subscription = TestSubscription.Active(maxInFlight: 2);
+        subscription.Endpoint = post => post.EventId == "a" ? End.Refused : null;
+        subscription.Accept("a");
+        subscription.Minutes(4);
+        subscription.Accept("b");
+        subscription.Minutes(1);
         subscription.Finish("b", End.Unreached);
-        subscription.Drop("b");
-        subscription.Minutes(5);
-        Assert.Equal(["a"], subscription.OpenIds);
+        subscription.Accept("c");
+
+        subscription.Minutes(4);
+
+        Assert.Equal(["a +0:00", "b +4:00", "a +5:00", "b +9:00"], subscription.Started);
     }
 
     [Fact]

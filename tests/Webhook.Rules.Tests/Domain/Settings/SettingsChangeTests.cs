@@ -171,8 +171,10 @@ public class SettingsChangeTests
     {
         var subscription = TestSubscription.Active();
         subscription.Put(authorization: "Bearer s3cr3t", secret: First);
-        Assert.DoesNotContain("s3cr3t", $"{subscription.Durable} {subscription.Journal[^1]} {subscription.View}", StringComparison.Ordinal);
-        Assert.DoesNotContain(First, $"{subscription.Durable} {subscription.Journal[^1]} {subscription.View}", StringComparison.Ordinal);
+        var printed = $"{subscription.Durable} {subscription.Journal[^1]} {subscription.View}";
+        Assert.Contains($"Authorization = {new Secret("another value")}", printed, StringComparison.Ordinal);
+        Assert.DoesNotContain("s3cr3t", printed, StringComparison.Ordinal);
+        Assert.DoesNotContain(First, printed, StringComparison.Ordinal);
         Assert.Equal(new Secret("x"), new Secret("x"));
     }
 

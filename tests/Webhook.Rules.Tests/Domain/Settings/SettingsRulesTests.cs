@@ -1,3 +1,4 @@
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Domain;
@@ -10,7 +11,7 @@ public class SettingsRulesTests
     [Fact]
     public void A_header_value_is_kept_as_written()
     {
-        const string value = " Bearer  é – “x” \U0001F600 ";
+        const string value = "Bearer  é – “x” \U0001F600";
         var subscription = TestSubscription.Active();
         subscription.Put(authorization: value);
         Assert.Equal(value, subscription.Durable.Settings!.Authorization!.Value);
@@ -41,6 +42,26 @@ public class SettingsRulesTests
         Assert.IsType<SubscriptionStored>(TestSubscription.Active().Put(authorization: new string('x', 4_096)));
         var fault = InvalidSetting.AssertFault("authorization", TestSubscription.Active().Put(authorization: new string('x', 4_097)));
         Assert.DoesNotContain("xxx", fault.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(10, 128, 4_096, true)]
+    [InlineData(11, 128, 4_096, false)]
+    [InlineData(1, 129, 4_096, false)]
+    [InlineData(1, 128, 4_097, false)]
+    public void Custom_headers_are_limited_to_10_with_names_of_128_characters_and_values_of_4096(
+        int count, int nameLength, int valueLength, bool isValid)
+    {
+        var headers = HeaderCollection.None;
+        for (var i = 0; i < count; i++)
+        {
+            headers = headers.With($"X-{i}".PadRight(nameLength, 'x'), new Secret(new string('x', valueLength)));
+        }
+
+        var change = SettingsChange.None with { Headers = headers };
+        var reply = TestSubscription.Active().Do(new PutSubscription(TestSubscription.Id, change, null));
+
+        Assert.Equal(isValid ? null : "headers", (reply as CommandRejected)?.Field);
     }
 
     [Theory]

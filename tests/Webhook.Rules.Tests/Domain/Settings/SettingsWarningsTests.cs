@@ -67,11 +67,34 @@ public sealed class SettingsWarningsTests
     [InlineData("-H 'Authorization: Bearer abc'", "header's name")]
     [InlineData("{\"Authorization\": \"Bearer abc\"}", "header's name")]
     [InlineData("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "signing secret")]
-    public void A_suspicious_header_value_causes_a_warning_that_does_not_quote_it(string value, string warning)
+    public void A_suspicious_header_value_causes_a_warning(string value, string warning)
     {
         AssertWarns(SettingsChange.None with { Authorization = new Secret(value) }, warning);
-        AssertWarns(SettingsChange.None with { Headers = HeaderCollection.None.With("X-Key", new Secret(value)) }, "The value of X-Key ");
-        Assert.DoesNotContain("abc", SettingsWarnings.For(SettingsChange.None with { Authorization = new Secret(value) }, Now), StringComparison.Ordinal);
+        var headers = HeaderCollection.None.With("X-Key", new Secret(value));
+        AssertWarns(SettingsChange.None with { Headers = headers }, "The value of X-Key ");
+    }
+
+    [Theory]
+    [InlineData("Basic webhook:hush")]
+    [InlineData("Basic hush")]
+    [InlineData("Bearer: hush")]
+    [InlineData("Bearer Bearer hush")]
+    [InlineData("Bearer  hush")]
+    [InlineData("Bearer <hush>")]
+    [InlineData("Bearer hush…")]
+    [InlineData("Bearer \"hush\"")]
+    [InlineData("X-Key: hush")]
+    [InlineData("-H 'Authorization: Bearer hush'")]
+    [InlineData("whsec_hush9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
+    public void A_warning_does_not_quote_the_header_value(string value)
+    {
+        var secret = new Secret(value);
+        var change = SettingsChange.None with { Authorization = secret, Headers = HeaderCollection.None.With("X-Key", secret) };
+
+        var warnings = SettingsWarnings.For(change, Now);
+
+        Assert.Matches("header value.*value of X-Key", warnings);
+        Assert.DoesNotContain("hush", warnings, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -80,9 +80,13 @@ public sealed class StatusRulesTests
         LeaveOut(subscription, 1, 9);
         Assert.Empty(ProblemsOf(subscription));
         subscription.TakeSnapshot();
-        LeaveOut(subscription, 10, 3);
+        LeaveOut(subscription, 10, 1);
+        Assert.Single(ProblemsOf(subscription));
+        LeaveOut(subscription, 11, 2);
         subscription.Restart();
-        Assert.Equal((ProblemKind.FilterPassesNothing, 12, Now), ProblemsOf(subscription).Select(p => (p.Kind, p.Count, p.Since)).Single());
+        Assert.Equal(
+            (ProblemKind.FilterPassesNothing, 12, Now),
+            ProblemsOf(subscription).Select(p => (p.Kind, p.Count, p.Since)).Single());
 
         subscription.Accept("in-2");
         LeaveOut(subscription, 20, 10);

@@ -54,15 +54,40 @@ public class SnapshotRulesTests
     [Fact]
     public void Recovery_from_a_snapshot_and_later_records_gives_the_live_state()
     {
-        var subscription = TestSubscription.Active(maxInFlight: 2);
-        subscription.Endpoint = p => p.EventId is "b" or "d" ? End.Refused : subscription.Elapsed.Minutes < 6 ? End.Broken : End.Ok;
-        subscription.AcceptAll("a", "b", "c", "d");
-        subscription.Minutes(30);
-        for (var cut = 0; cut <= subscription.Journal.Count; cut++)
+        for (var minutes = 0; minutes < 30; minutes++)
         {
-            var snapshot = TestSubscription.Replayed(subscription.Journal.Take(cut));
-            Assert.Equal(cut, snapshot.Sequence);
-            Assert.Equal(Dump.Of(subscription.Durable), Dump.Of(subscription.Journal.Skip(cut).Aggregate(snapshot, SubscriptionRules.Apply)));
+            var subscription = TestSubscription.Active(maxInFlight: 2);
+            subscription.Endpoint = post => post.EventId switch
+            {
+                "b" or "d" => End.Refused,
+                _ => subscription.Elapsed.Minutes < 6 ? End.Broken : End.Ok,
+            };
+            subscription.AcceptAll("a", "b", "c", "d");
+            subscription.Minutes(minutes);
+            subscription.TakeSnapshot();
+            var covered = subscription.Journal.Count;
+            subscription.Minutes(2);
+            var live = Dump.Of(subscription.Durable);
+
+            subscription.Restart(isLost: record => record <= covered);
+
+            Assert.Equal(live, Dump.Of(subscription.Durable));
         }
+    }
+
+    [Fact]
+    public void A_snapshot_contains_only_durable_state()
+    {
+        var subscription = TestSubscription.WithParkedEvent();
+        subscription.HoldsRecords = true;
+        subscription.Drop("parked");
+        subscription.Pause();
+
+        // A dropped payload is deleted only after a snapshot.
+        subscription.Confirm(1);
+        Assert.Equal(["parked"], subscription.Deleted);
+        subscription.Restart();
+
+        Assert.Equal(Phase.Idle, subscription.Phase);
     }
 }

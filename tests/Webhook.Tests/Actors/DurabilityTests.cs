@@ -194,7 +194,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public void Snapshots_contain_only_durable_state_and_recovery_from_one_loses_nothing()
+    public void Recovery_from_a_snapshot_loses_nothing()
     {
         var actor = StartSubscription();
         actor.Tell(new PauseSubscription(Id), TestActor);
@@ -205,6 +205,9 @@ public sealed class DurabilityTests : ActorSpec
         }
 
         ReceiveN(500);
+        // A sweep replies only after it has saved a snapshot.
+        actor.Tell(new DeleteExpired(Id, Time.Now - Retention), TestActor);
+        ExpectMsg<ExpiredDeleted>();
         actor = Restart(actor);
         Assert.Equal(500, View(actor).Undelivered);
         actor.Tell(Event(499), TestActor);

@@ -39,12 +39,15 @@ public sealed class RetentionTests : ActorSpec
         await Snapshots.OnSave.Fail();
         var actor = StartSubscription();
         Accept(actor, 1);
-        actor.Tell(new DropEvent(Id, "event-1"), TestActor);
+        var failure = EventFilter.Warning(contains: "failed to save the snapshot");
+        failure.ExpectOne(() => actor.Tell(new DropEvent(Id, "event-1"), TestActor));
         ExpectMsg<EventView>();
-        actor.Tell(new DeleteExpired(Id, Time.Now), TestActor);
-        View(actor);
+        failure.ExpectOne(() => actor.Tell(new DeleteExpired(Id, Time.Now), TestActor));
+        AwaitMailbox(actor);
+        Assert.Empty(_deletions);
+
         await Snapshots.OnSave.Pass();
-        // Asked again, as it is in a few hours, it takes what was dropped along.
+        // The next sweep also deletes the dropped payload.
         AwaitAssert(() =>
         {
             actor.Tell(new DeleteExpired(Id, Time.Now), TestActor);

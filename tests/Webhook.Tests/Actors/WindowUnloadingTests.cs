@@ -143,6 +143,8 @@ public sealed class WindowUnloadingTests : ActorSpec
         actor.Tell(new GetSettings(Id) { IsJob = true }, jobs);
         actor.Tell(new DeleteExpired(Id, Time.Now - Retention), jobs);
         AwaitMailbox(actor);
+        // A recovery that the jobs had started would still be running.
+        jobs.ExpectNoMsg(TimeSpan.FromMilliseconds(500));
         Assert.False(IsLoaded);
 
         Accept(actor, 2);

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 
 namespace Webhook.Tests.Api;
 
@@ -24,6 +25,25 @@ public sealed class BodyLimitTests(SharedNode shared) : IClassFixture<SharedNode
         }
 
         await shared.Node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/body-limit-1");
+    }
+
+    [Theory]
+    [InlineData("replay")]
+    [InlineData("drop")]
+    [InlineData("rejections/resolve")]
+    public async Task A_request_lists_at_most_1000_event_ids(string action)
+    {
+        await shared.Node.CreateAsync("body-limit-2", "http://127.0.0.1/never-called");
+
+        Assert.False(await IsInvalidAsync(1_000));
+        Assert.True(await IsInvalidAsync(1_001));
+
+        async Task<bool> IsInvalidAsync(int count)
+        {
+            var body = JsonSerializer.Serialize(new { events = Enumerable.Repeat("event-1", count) });
+            var (status, _) = await shared.Node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/body-limit-2/{action}", body);
+            return status == HttpStatusCode.UnprocessableEntity;
+        }
     }
 
     private static int LimitOf(string operation) => operation switch

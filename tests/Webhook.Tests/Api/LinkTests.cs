@@ -20,7 +20,11 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
         var before = DateTimeOffset.UtcNow;
         Check(await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/link-1/link"), TimeSpan.FromDays(7));
         Check(await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/link-1/link", "{}"), TimeSpan.FromDays(7));
-        Check(await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/link-1/link", """{"valid_for":"1.12:00:00"}"""), TimeSpan.FromHours(36));
+        foreach (var lifetime in new[] { TimeSpan.FromMinutes(1), TimeSpan.FromHours(36), TimeSpan.FromDays(30) })
+        {
+            var body = $$"""{"valid_for":"{{lifetime}}"}""";
+            Check(await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/link-1/link", body), lifetime);
+        }
 
         void Check(System.Text.Json.JsonElement answer, TimeSpan validFor)
         {
@@ -36,9 +40,9 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     [Theory]
     [InlineData("""{"valid_for":"soon"}""")]
     [InlineData("""{"valid_for":7}""")]
-    [InlineData("""{"valid_for":"00:00:30"}""")]
+    [InlineData("""{"valid_for":"00:00:59"}""")]
     [InlineData("""{"valid_for":"-1.00:00:00"}""")]
-    [InlineData("""{"valid_for":"31.00:00:00"}""")]
+    [InlineData("""{"valid_for":"30.00:00:01"}""")]
     public async Task Invalid_lifetime_names_the_field(string body)
     {
         var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/link", body);
@@ -64,13 +68,12 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public void A_link_of_version_030_opens_until_links_are_revoked_for_the_first_time()
+    public void A_link_of_version_030_is_read_as_issued_before_any_revocation()
     {
         var ring = new EphemeralDataProtectionProvider();
         var token = ring.CreateProtector("Webhook.Subscriptions.CustomerLink").ToTimeLimitedDataProtector()
             .Protect("""{"SubscriptionId":"customer-1","Generation":1,"IssuedBy":"ops"}""", DateTimeOffset.UtcNow.AddDays(1));
-        Assert.Equal(Link, new CustomerLinks(ring).Decrypt(token)!.Value.Link);
-        Assert.Equal(0, Link.Revocations);
+        Assert.Equal(Link with { Revocations = 0 }, new CustomerLinks(ring).Decrypt(token)!.Value.Link);
     }
 
     [Fact]

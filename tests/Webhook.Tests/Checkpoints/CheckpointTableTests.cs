@@ -198,24 +198,25 @@ public sealed class CheckpointTableTests : IDisposable
     }
 
     [Fact]
-    public async Task Full_table_takes_no_new_outbox_until_checkpoints_expire()
+    public async Task Table_with_1000_outboxes_takes_no_new_outbox_until_checkpoints_expire()
     {
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
         var table = TableOf(database);
         var checkpoint = new Checkpoint(Noon, (await table.ReadAsync("known", default)).Epoch);
         await table.WriteAsync("known", checkpoint, default);
         await database.ExecuteAsync(
-            $"""
-            WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < {CheckpointTable.MaxOutboxes})
+            """
+            WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < 999)
             INSERT INTO webhook_checkpoints SELECT 'old-' || i, 0, 'e', 0, 0, 0, NULL FROM n
             """,
             []);
 
+        Assert.NotNull(await table.WriteAsync("last", checkpoint, default));
         Assert.Null(await table.WriteAsync("new", checkpoint, default));
         Assert.NotNull(await table.WriteAsync("known", checkpoint, default));
         await table.DeleteBeforeAsync(DateTimeOffset.UtcNow - CheckpointTable.Lifetime, default);
         await table.WriteAsync("new", checkpoint, default);
-        Assert.Equal(["known", "new"], (await table.ListAsync(default)).Outboxes.Select(outbox => outbox.Id));
+        Assert.Equal(["known", "last", "new"], (await table.ListAsync(default)).Outboxes.Select(outbox => outbox.Id));
     }
 
     [Fact]

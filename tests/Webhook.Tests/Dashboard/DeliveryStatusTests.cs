@@ -86,7 +86,7 @@ public sealed class DeliveryStatusTests
             Assert.Matches(isStopped ? "Nothing is sent" : "", entries[0].Next ?? "");
             Forbid(isStopped || isDown, "working|are retried|do not hold up|is delivered|catch up sooner");
             Forbid(isStopped, "Retry now|Delivery resumes|last retry");
-            Forbid(view.Full, @"events are queued\.");
+            Forbid(view.Full, "New events are queued");
             Forbid(view.Filter is not null, "new event arrives");
             Assert.DoesNotContain(entries, e => isStopped && e.Remedy == Remedy.RetryNow);
             Assert.DoesNotContain(entries, e => !isStopped && e is { Kind: not null, Remedy: Remedy.None });

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using LinqToDB.Data;
 using Microsoft.AspNetCore.Builder;
 using Webhook.Cluster.Hosting;
@@ -40,9 +41,11 @@ public sealed class HealthTests : IDisposable
     [Fact]
     public async Task A_node_that_found_no_cluster_yet_is_alive_but_not_ready()
     {
-        await using var node = await StartAsync("--Webhook:Cluster:SeedNodes:0=akka.tcp://webhook@127.0.0.1:1");
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        await using var node = await StartAsync($"--Webhook:Cluster:SeedNodes:0=akka.tcp://webhook@{closed.LocalEndPoint}");
         await AnswersAsync(node, "/healthz/live", HttpStatusCode.OK);
-        await AnswersAsync(node, "/healthz/ready", HttpStatusCode.ServiceUnavailable);
+        await AnswersAsync(node, "/healthz/ready", HttpStatusCode.ServiceUnavailable, "has not joined");
     }
 
     private async Task RunAsync(string statement)
@@ -65,7 +68,7 @@ public sealed class HealthTests : IDisposable
         return node;
     }
 
-    private static async Task AnswersAsync(WebApplication node, string path, HttpStatusCode expected)
+    private static async Task AnswersAsync(WebApplication node, string path, HttpStatusCode expected, string reason = "")
     {
         var url = node.Urls.Single();
         using var http = new HttpClient();
@@ -73,8 +76,9 @@ public sealed class HealthTests : IDisposable
             async () =>
             {
                 using var answer = await http.GetAsync(new Uri($"{url}{path}"));
-                return answer.StatusCode == expected;
+                return answer.StatusCode == expected
+                    && (await answer.Content.ReadAsStringAsync()).Contains(reason, StringComparison.Ordinal);
             },
-            $"{path} answers {expected}");
+            $"{path} returns {expected} {reason}");
     }
 }

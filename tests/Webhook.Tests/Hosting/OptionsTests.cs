@@ -29,7 +29,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void Environment_variables_set_every_option()
+    public void Environment_variables_set_options_of_each_type()
     {
         var variables = new Dictionary<string, string>
         {
@@ -68,18 +68,28 @@ public sealed class OptionsTests
         var (options, faults, _) = OptionsReader.Read(new ConfigurationBuilder().AddEnvironmentVariables(Prefix).Build());
         Assert.Empty(faults);
         Assert.Equal(("http://127.0.0.1:9090", "https://webhooks.example.com"), (options!.Http.Url, options.Http.PublicUrl));
-        Assert.Equal(("0.0.0.0", 4054, "node-1"), (options.Remoting.HostName, options.Remoting.Port, options.Remoting.PublicHostName));
+        Assert.Equal(
+            ("0.0.0.0", 4054, "node-1"), (options.Remoting.HostName, options.Remoting.Port, options.Remoting.PublicHostName));
         Assert.Equal(["akka.tcp://webhook@node-1:4054"], options.Cluster.SeedNodes);
         Assert.Equal(["web"], options.Cluster.Roles);
         Assert.Equal(TimeSpan.FromMinutes(1), options.Cluster.PassivateAfter);
-        Assert.Equal(("PostgreSQL.15", "Host=db;Database=webhook"), (options.Persistence.Provider, options.Persistence.ConnectionString));
+        Assert.Equal(
+            ("PostgreSQL.15", "Host=db;Database=webhook"), (options.Persistence.Provider, options.Persistence.ConnectionString));
         Assert.Equal(TimeSpan.FromHours(2), options.Persistence.Retention);
-        Assert.Equal((TimeSpan.FromMinutes(1), 5, TimeSpan.FromSeconds(10)), (options.Delivery.Interval, options.Delivery.Retries, options.Delivery.Timeout));
-        Assert.Equal((10, 2, 100), (options.Delivery.MaxInFlightPerNode, options.Delivery.MaxInFlightPerHost, options.Delivery.OutboxLimit));
+        Assert.Equal(
+            (TimeSpan.FromMinutes(1), 5, TimeSpan.FromSeconds(10)),
+            (options.Delivery.Interval, options.Delivery.Retries, options.Delivery.Timeout));
+        Assert.Equal(
+            (10, 2, 100),
+            (options.Delivery.MaxInFlightPerNode, options.Delivery.MaxInFlightPerHost, options.Delivery.OutboxLimit));
         Assert.Equal(["10.1.0.0/16"], options.Delivery.AllowedNetworks);
         Assert.True(options.Delivery.AllowHttp);
-        Assert.Equal(("platform", LongKey, ApiRole.Sender), (options.ApiKeys[0].Name, options.ApiKeys[0].Key, options.ApiKeys[0].Role!.Value));
-        Assert.Equal(("operations", Hash, ApiRole.Operator), (options.ApiKeys[1].Name, options.ApiKeys[1].KeyHash, options.ApiKeys[1].Role!.Value));
+        Assert.Equal(
+            ("platform", LongKey, ApiRole.Sender),
+            (options.ApiKeys[0].Name, options.ApiKeys[0].Key, options.ApiKeys[0].Role!.Value));
+        Assert.Equal(
+            ("operations", Hash, ApiRole.Operator),
+            (options.ApiKeys[1].Name, options.ApiKeys[1].KeyHash, options.ApiKeys[1].Role!.Value));
     }
 
     [Theory]
@@ -104,7 +114,6 @@ public sealed class OptionsTests
     [InlineData("Persistence:Provider", "Oracle")]
     [InlineData("Persistence:Provider", "SqlServer.2022")]
     [InlineData("SettingsPath", "/no/such/folder")]
-    [InlineData("Persistence:ConnectionString", "Nonsense=1;Secret=hunter2")]
     [InlineData("Persistence:ConnectionString", "Data Source=:memory:")]
     [InlineData("Persistence:ConnectionString", "Data Source=x.db;Cache=Shared")]
     [InlineData("Persistence:ConnectionString", "Data Source=x.db;Mode=Memory")]
@@ -112,7 +121,6 @@ public sealed class OptionsTests
     [InlineData("Persistence:ConnectionString", "Filename=file::memory:?cache=shared")]
     [InlineData("Persistence:ConnectionString", "Data Source=file:x.db?mode=memory")]
     [InlineData("Persistence:ConnectionString", "Data Source=file:///data/webhook.db")]
-    [InlineData("Persistence:ConnectionString", "Data Source=x.db;Password=hunter2")]
     [InlineData("Persistence:Retention", "00:59:59")]
     [InlineData("Delivery:Interval", "abc")]
     [InlineData("Delivery:Interval", "00:00:00")]
@@ -138,7 +146,24 @@ public sealed class OptionsTests
     [InlineData("Delivery:Intervall", "00:05:00")]
     [InlineData("Deliveries", "1")]
     [InlineData("Cluster:SeedNodes", "akka.tcp://webhook@node-1:4053")]
-    public void Invalid_value_is_reported_once_by_setting_name_and_never_echoed(string key, string value)
+    public void Invalid_value_is_reported_once_by_setting_name(string key, string value) =>
+        Assert.StartsWith($"Webhook:{key} ", Assert.Single(Faults((key, value))), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("Persistence:ConnectionString", "Nonsense=1;Secret=hunter2")]
+    [InlineData("Persistence:ConnectionString", "Data Source=x.db;Password=hunter2")]
+    [InlineData("Persistence:ConectionString", "Password=hunter2")]
+    [InlineData("Persistence:Provider", "Password=hunter2")]
+    [InlineData("Http:Url", "ftp://name:hunter2@127.0.0.1")]
+    [InlineData("Http:PublicUrl", "https://webhooks.example.com/?key=hunter2")]
+    [InlineData("Remoting:Port", "hunter2")]
+    [InlineData("Cluster:Discovery", "hunter2")]
+    [InlineData("Cluster:SeedNodes", "hunter2")]
+    [InlineData("Delivery:Proxy", "ftp://name:hunter2@127.0.0.1")]
+    [InlineData("Delivery:Interval", "hunter2")]
+    [InlineData("Delivery:AllowHttp", "hunter2")]
+    [InlineData("Delivery:AllowedNetworks:0", "hunter2")]
+    public void Invalid_value_is_never_echoed(string key, string value)
     {
         var faults = Faults((key, value));
         Assert.StartsWith($"Webhook:{key} ", Assert.Single(faults), StringComparison.Ordinal);
@@ -342,6 +367,13 @@ public sealed class OptionsTests
         var faults = Faults(("ApiKeys:0:Name", "a"), ("ApiKeys:0:Key", LongKey), ("ApiKeys:0:Role", "sender"), ($"ApiKeys:0:{setting}", value));
         Assert.Contains(faults, f => f.StartsWith($"Webhook:ApiKeys:0:{setting} ", StringComparison.Ordinal));
         Assert.DoesNotContain(faults, f => f.Contains(LongKey, StringComparison.Ordinal) || (setting == "Key" && f.Contains(value, StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void An_API_key_has_at_least_16_characters()
+    {
+        Assert.Single(Valid(("ApiKeys:0:Name", "a"), ("ApiKeys:0:Key", LongKey[..16]), ("ApiKeys:0:Role", "operator")).ApiKeys);
+        Assert.Single(Faults(("ApiKeys:0:Name", "a"), ("ApiKeys:0:Key", LongKey[..15]), ("ApiKeys:0:Role", "operator")));
     }
 
     [Fact]

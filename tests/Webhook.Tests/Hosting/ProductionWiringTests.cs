@@ -6,7 +6,6 @@ using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
-using Webhook.Cluster.Clustering;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.Tests.Hosting;
@@ -81,7 +80,8 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
         await using var node = await TestNode.StartAsync(_folder.Path);
         var health = node.Host.Services.GetRequiredService<HealthCheckService>();
         HealthReport? report = null;
-        await Eventually.TrueAsync(async () => (report = await health.CheckHealthAsync()).Status == HealthStatus.Healthy, "healthy");
+        await Eventually.TrueAsync(
+            async () => (report = await health.CheckHealthAsync()).Status == HealthStatus.Healthy, "healthy");
         Assert.Superset(new HashSet<string> { "member", "journal", "memory" }, report!.Entries.Keys.ToHashSet());
 
         using (var blocker = node.Database.Connect())
@@ -89,8 +89,13 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
             await blocker.ExecuteAsync("ALTER TABLE webhook_probe RENAME TO webhook_gone");
         }
 
-        await Eventually.TrueAsync(async () => (report = await health.CheckHealthAsync()).Status == HealthStatus.Unhealthy, "unhealthy");
-        Assert.DoesNotContain("webhook.db", report!.Entries.Values.Select(e => e.Description ?? "").Aggregate(string.Concat));
+        await Eventually.TrueAsync(
+            async () => (report = await health.CheckHealthAsync()).Status == HealthStatus.Unhealthy, "unhealthy");
+
+        // The route needs no key, and a driver's message can name hosts and users. Here it would name the table.
+        var description = report!.Entries["journal"].Description;
+        Assert.Contains("check failed", description, StringComparison.Ordinal);
+        Assert.DoesNotContain("webhook_probe", description, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -133,7 +138,9 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
     [Fact]
     public void HOCON_does_not_contain_the_connection_string()
     {
-        Assert.DoesNotContain("Data Source", NetworkSetup.Hocon.ToString(), StringComparison.Ordinal);
+        var hocon = shared.Node.System.Settings.Config.ToString(includeFallback: true);
+        Assert.Contains("SqliteJournal", hocon, StringComparison.Ordinal);
+        Assert.DoesNotContain("webhook.db", hocon, StringComparison.Ordinal);
     }
 
     private sealed class Echo : ReceiveActor

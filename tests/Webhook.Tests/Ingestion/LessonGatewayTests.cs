@@ -150,15 +150,19 @@ public sealed class LessonGatewayTests : TestKit
         Assert.Equal(["1"], NextAccepted(1));
     }
 
-    [Fact]
-    public void A_queued_payload_does_not_keep_its_batch_in_memory()
+    [Theory]
+    [InlineData(10_000, false)]
+    [InlineData(10, true)]
+    public void A_queued_payload_keeps_its_batch_in_memory_only_if_it_fills_most_of_it(int otherBytes, bool isShared)
     {
-        var message = new byte[1_000];
-        var kept = LessonGateway.PayloadCopy(message.AsMemory(100, 400));
-        Assert.True(kept.Span.SequenceEqual(message.AsSpan(100, 400)));
-        message[100] = 1;
-        Assert.Equal(0, kept.Span[0]);
-        Assert.True(LessonGateway.PayloadCopy(message.AsMemory(100, 600)).Equals(message.AsMemory(100, 600)));
+        var payload = Event(1).Payload.ToArray();
+        byte[] batch = [.. new byte[otherBytes], .. payload];
+
+        Tell(new RenderedEvent(Id, "1", batch.AsMemory(otherBytes)));
+
+        var forwarded = _region.ExpectMsg<AcceptEvent>(Timeout).Payload;
+        Assert.Equal(payload, forwarded.ToArray());
+        Assert.Equal(isShared, forwarded.Span.Overlaps(batch));
     }
 
     [Fact]

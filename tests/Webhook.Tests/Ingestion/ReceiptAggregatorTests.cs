@@ -74,7 +74,8 @@ public sealed class ReceiptAggregatorTests : TestKit
     {
         for (var i = 0; i < AtMost; i++)
         {
-            Assert.NotEqual(TestActor, ReceiverFor(CreateTestProbe()));
+            var sender = CreateTestProbe();
+            Assert.NotEqual(sender.Ref, ReceiverFor(sender));
         }
 
         Assert.Equal(_sender.Ref, ReceiverFor(_sender));

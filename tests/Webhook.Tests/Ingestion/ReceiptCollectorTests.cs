@@ -30,7 +30,7 @@ public sealed class ReceiptCollectorTests : TestKit
         var collector = Start(awaitsStragglers: true);
         Receipt[] receipts = [new Accepted("silent", "event-1"), new Accepted("healthy", "event-1")];
         await ReplyAsync(collector, receipts[1]);
-        _clock.Advance(ReceiptCollector.Timeout - TimeSpan.FromSeconds(1));
+        _clock.Advance(TimeSpan.FromSeconds(9));
         collector.Tell(ReceiptCollector.CheckTimeouts.Instance);
         collector.Tell(receipts[0]);
         Assert.Equal(receipts, await ReceiptsAsync());
@@ -40,19 +40,20 @@ public sealed class ReceiptCollectorTests : TestKit
     public async Task Slow_database_gets_the_full_time_even_after_a_quick_rejection()
     {
         var collector = Start();
-        var (rejected, accepted) = (new Rejected("healthy", "event-1", RejectReason.Invalid, "user", "Missing."), new Accepted("silent", "event-1"));
+        var rejected = new Rejected("healthy", "event-1", RejectReason.Invalid, "user", "Missing.");
+        var accepted = new Accepted("silent", "event-1");
         await ReplyAsync(collector, rejected);
-        _clock.Advance(ReceiptCollector.Timeout - TimeSpan.FromSeconds(1));
+        _clock.Advance(TimeSpan.FromSeconds(9));
         collector.Tell(ReceiptCollector.CheckTimeouts.Instance);
         collector.Tell(accepted);
         Assert.Equal([accepted, rejected], await ReceiptsAsync());
     }
 
     [Fact]
-    public async Task Wait_ends_without_any_receipt()
+    public async Task Wait_ends_after_ten_seconds_without_any_receipt()
     {
         Start();
-        _clock.Advance(ReceiptCollector.Timeout);
+        _clock.Advance(TimeSpan.FromSeconds(10));
         Assert.Equal([null, null], await ReceiptsAsync());
     }
 

@@ -1,9 +1,11 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Microsoft.AspNetCore.DataProtection.KeyManagement;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Webhook.Cluster.Security;
+using Microsoft.Extensions.Options;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Security;
@@ -79,18 +81,45 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
         }
     }
 
-    [Fact]
-    public async Task Oversized_headers_and_bodies_are_rejected()
+    [Theory]
+    [InlineData(1, 31 * 1024, HttpStatusCode.OK)]
+    [InlineData(1, 32 * 1024, HttpStatusCode.RequestHeaderFieldsTooLarge)]
+    [InlineData(95, 1, HttpStatusCode.OK)]
+    [InlineData(100, 1, HttpStatusCode.RequestHeaderFieldsTooLarge)]
+    public async Task A_request_has_at_most_100_headers_with_32_KiB(int added, int length, HttpStatusCode expected)
     {
-        Assert.Equal(HttpStatusCode.RequestHeaderFieldsTooLarge, await StatusAsync(_node.Http, "GET", "/v1/subscriptions", ("X-Padding", new string('x', 33 * 1024))));
-        using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/subscriptions/large")
-        {
-            Content = new ByteArrayContent(new byte[ApiLimits.MaxBodyBytes + 1]) { Headers = { { "Content-Type", "application/json" } } },
-            Headers = { ExpectContinue = true },
-        };
-        using var client = new HttpClient(new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromMinutes(1) }) { BaseAddress = _node.Http.BaseAddress };
-        using var response = await client.SendAsync(request);
-        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
+        var headers = Enumerable.Range(0, added).Select(i => ($"X-Padding-{i}", new string('x', length)));
+        Assert.Equal(expected, await StatusAsync(_node.Http, "GET", "/healthz/live", [.. headers]));
+    }
+
+    [Theory]
+    [InlineData(8_100, HttpStatusCode.OK)]
+    [InlineData(8_192, HttpStatusCode.RequestUriTooLong)]
+    public async Task A_request_line_has_at_most_8_KiB(int urlLength, HttpStatusCode expected) =>
+        Assert.Equal(expected, await StatusAsync(_node.Http, "GET", "/healthz/live?".PadRight(urlLength, 'x')));
+
+    [Theory]
+    [InlineData(1_048_576, HttpStatusCode.NotFound)]
+    [InlineData(1_048_577, HttpStatusCode.RequestEntityTooLarge)]
+    public async Task A_route_without_its_own_limit_takes_a_body_of_at_most_1_MiB(int size, HttpStatusCode expected)
+    {
+        var (status, _) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/pause", "{}".PadRight(size));
+        Assert.Equal(expected, status);
+    }
+
+    [Fact]
+    public void The_server_takes_4096_connections_and_keeps_idle_ones_for_620_seconds()
+    {
+        var limits = _node.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits;
+        Assert.Equal(4_096, limits.MaxConcurrentConnections);
+        Assert.Equal(TimeSpan.FromSeconds(620), limits.KeepAliveTimeout);
+    }
+
+    [Fact]
+    public void An_encryption_key_lasts_90_days()
+    {
+        var key = Assert.Single(_node.Services.GetRequiredService<IKeyManager>().GetAllKeys());
+        Assert.Equal(key.ActivationDate.AddDays(90), key.ExpirationDate, TimeSpan.FromMinutes(1));
     }
 
     [Fact]

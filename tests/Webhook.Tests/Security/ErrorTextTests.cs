@@ -42,9 +42,11 @@ public sealed class ErrorTextTests : IDisposable
     [InlineData(Outcome.TransformationFailed, ErrorKind.Other, false)]
     [InlineData(Outcome.TransformationFailed, ErrorKind.Other, true)]
     [InlineData(Outcome.Failed, ErrorKind.WrongAuthorization, false)]
-    public async Task Stored_error_that_quotes_a_learner_is_hidden_from_readers_and_erased(Outcome outcome, ErrorKind kind, bool isDropped)
+    public async Task Stored_error_that_quotes_a_learner_is_hidden_from_readers_and_erased(
+        Outcome outcome, ErrorKind kind, bool isDropped)
     {
-        await using var node = await StartAsync(services => services.AddSingleton<IWebhookPoster>(new QuotingPoster(outcome, kind)));
+        await using var node = await StartAsync(
+            services => services.AddSingleton<IWebhookPoster>(new QuotingPoster(outcome, kind)));
         await node.CreateAsync("quoting", "https://example.com/hook");
         await SendAsync(node);
         Assert.DoesNotContain(Learner, await ReadAsync(node, ReaderKey), StringComparison.Ordinal);
@@ -52,13 +54,17 @@ public sealed class ErrorTextTests : IDisposable
         if (isDropped)
         {
             await node.OkAsync(HttpMethod.Delete, $"{Subscription}/events/event-1");
-            await Eventually.TrueAsync(async () => !(await JournalAsync(node)).Contains("Sampleson", StringComparison.Ordinal), "the payload is deleted");
+            await Eventually.TrueAsync(
+                async () => !(await JournalAsync(node)).Contains("Sampleson", StringComparison.Ordinal),
+                "the payload is deleted");
         }
 
+        Assert.Contains(Learner, await JournalAsync(node), StringComparison.Ordinal);
         string? after = null;
         do
         {
-            after = (await node.OkAsync(HttpMethod.Post, "/v1/erasures", JsonSerializer.Serialize(new { email = Learner, after }))).GetProperty("next").GetString();
+            var request = JsonSerializer.Serialize(new { email = Learner, after });
+            after = (await node.OkAsync(HttpMethod.Post, "/v1/erasures", request)).GetProperty("next").GetString();
         }
         while (after is not null);
 

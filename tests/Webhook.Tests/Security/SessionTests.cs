@@ -33,7 +33,7 @@ public sealed class SessionTests : IDisposable
     public async Task Session_expires_after_twelve_hours_even_if_its_page_is_open()
     {
         var session = Operator();
-        _clock.Advance(Session.Lifetime - TimeSpan.FromSeconds(1));
+        _clock.Advance(TimeSpan.FromHours(12) - TimeSpan.FromSeconds(1));
         Assert.Single(await LiveAsync(session));
         _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.Empty(await LiveAsync(session));
@@ -78,7 +78,7 @@ public sealed class SessionTests : IDisposable
     public async Task Expired_session_does_not_end_other_sessions_in_the_browser()
     {
         var (customer, key) = (Customer("customer-1"), Operator());
-        _clock.Advance(CustomerSession.Lifetime);
+        _clock.Advance(TimeSpan.FromHours(1));
         Assert.Equal("ops", Assert.Single(await LiveAsync(key, customer)).Name);
     }
 
@@ -100,13 +100,21 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public void Customer_session_is_extended_by_an_hour_but_never_past_the_link_expiry()
+    public void Customer_session_is_extended_to_an_hour_from_now()
+    {
+        var later = _clock.GetUtcNow().AddMinutes(10);
+        Assert.Equal(later.AddHours(1), Session.GetExpiry(CustomerSession.Extend(Customer("customer-1"), later)!));
+    }
+
+    [Fact]
+    public void Customer_session_is_never_extended_past_the_link_expiry()
     {
         var link = new CustomerLink("customer-1", 1, "ops", 3);
-        var ends = _clock.GetUtcNow().AddMinutes(90);
-        var next = CustomerSession.Extend(CustomerSession.Create(link, ends, _clock.GetUtcNow()), _clock.GetUtcNow().AddMinutes(58))!;
+        var now = _clock.GetUtcNow();
+        var ends = now.AddMinutes(90);
+        var next = CustomerSession.Extend(CustomerSession.Create(link, ends, now), now.AddMinutes(58))!;
         Assert.Equal((link, ends), (CustomerSession.GetLink(next), Session.GetExpiry(next)));
-        Assert.Null(CustomerSession.Extend(next, _clock.GetUtcNow().AddMinutes(89)));
+        Assert.Null(CustomerSession.Extend(next, now.AddMinutes(89)));
     }
 
     [Fact]

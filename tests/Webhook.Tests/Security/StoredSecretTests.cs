@@ -10,12 +10,12 @@ public sealed class StoredSecretTests
     {
         using var folder = new TempFolder();
         await using var node = await ApiNode.StartAsync(folder);
-        var settings = new { callback_url = "https://example.com/planted-path", authorization = "Bearer planted-token" };
+        var settings = new { callback_url = "https://example.com/planted-path", authorization = PlantedSecrets.Authorization(1) };
 
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", JsonSerializer.Serialize(settings));
 
         var stored = Encoding.Latin1.GetString([.. OpenFiles.Read($"{folder.File}-wal"), .. OpenFiles.Read(folder.File)]);
         Assert.Contains("planted-path", stored, StringComparison.Ordinal);
-        Assert.DoesNotContain("planted-token", stored, StringComparison.Ordinal);
+        Assert.Null(PlantedSecrets.FindIn(stored));
     }
 }

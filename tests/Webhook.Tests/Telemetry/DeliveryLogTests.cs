@@ -37,11 +37,11 @@ public sealed class DeliveryLogTests
         }
 
         log.Recorded("customer-1", new AttemptFailed(Attempt("event-x", Outcome.Failed, 503), FailureConsequence.Wait, null, At));
-        Assert.Equal(DeliveryLog.LinesPerSecond + 1, _logger.Collector.Count);
+        Assert.Equal(20 + 1, _logger.Collector.Count);
         _clock.Seconds = 1;
         log.Recorded("customer-1", Delivered("event-y"));
         var latest = _logger.Collector.GetSnapshot().TakeLast(2).Select(l => l.Message).ToList();
-        Assert.Matches($"Suppressed {1_000 - DeliveryLog.LinesPerSecond} .*deliveries", latest[0]);
+        Assert.Matches("Suppressed 980 .*deliveries", latest[0]);
         Assert.Contains("event-y", latest[1], StringComparison.Ordinal);
     }
 

@@ -77,8 +77,8 @@ public sealed class RejectionLogTests : IDisposable
             _log.Record(new Rejected("customer-1", $"event-{i}", RejectReason.Conflict, null, ""));
         }
 
-        Assert.Equal(RejectionLog.LinesPerSecond, _lines.Count(line => line.Contains("Conflict", StringComparison.Ordinal)));
-        Assert.InRange(_lines.Count, 0, 2 * RejectionLog.LinesPerSecond);
+        Assert.Equal(20, _lines.Count(line => line.Contains("Conflict", StringComparison.Ordinal)));
+        Assert.InRange(_lines.Count, 0, 40);
         Assert.Equal(Enumerable.Repeat(RejectReason.Conflict, 100), _stored.Select(rejected => rejected.Reason));
         _clock.Advance(TimeSpan.FromSeconds(1));
         _log.Record(new Rejected("customer-1", "event-1", RejectReason.Conflict, null, ""));

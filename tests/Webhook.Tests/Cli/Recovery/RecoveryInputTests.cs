@@ -68,20 +68,21 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Theory]
-    [InlineData("ann@example.com, bob@example.com")]
-    [InlineData("17,2026-03-01")]
-    [InlineData("17\tAnn Lee")]
-    [InlineData("\"17")]
-    [InlineData("id:")]
-    [InlineData("1.23457E+15")]
-    [InlineData("#N/A")]
-    [InlineData("1\07\0")]
-    [InlineData("zo\ufffd@example.com")]
-    public void A_line_that_does_not_name_one_learner_is_rejected_without_quoting_it(string line)
+    [InlineData("ann@example.com, bob@example.com", "example")]
+    [InlineData("17,2026-03-01", "17|2026")]
+    [InlineData("17\tAnn Lee", "17|Ann")]
+    [InlineData("\"17", "17")]
+    [InlineData("id:", "id:")]
+    [InlineData("9.87654E+15", "87654")]
+    [InlineData("#REF!", "REF")]
+    [InlineData("1\07\0", "7")]
+    [InlineData("zo\ufffd@example.com", "example")]
+    public void A_line_that_does_not_name_one_learner_is_rejected_without_quoting_it(string line, string quotation)
     {
         var error = Assert.Throws<RecoveryException>(() => LearnerList.Parse($"17\n\n{line}")).Message;
         Assert.Contains("line 3", error, StringComparison.Ordinal);
-        Assert.DoesNotContain("example", error, StringComparison.Ordinal);
+        Assert.Matches(quotation, line);
+        Assert.DoesNotMatch(quotation, error);
     }
 
     [Theory]

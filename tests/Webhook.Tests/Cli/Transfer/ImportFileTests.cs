@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Webhook.Cli.Transfer;
 
 namespace Webhook.Tests.Cli.Transfer;
@@ -138,7 +139,7 @@ public sealed class ImportFileTests
     [InlineData("mar-12", 1)]
     [InlineData("=HYPERLINK(\"https://example.com\")", 1)]
     [InlineData("@.user\n| \"a\"&\"b\";-1", 40)]
-    public void Exported_text_is_a_formula_of_short_literals_and_is_imported_unchanged(string part, int times)
+    public void Exported_text_is_a_formula_and_is_imported_unchanged(string part, int times)
     {
         var text = string.Concat(Enumerable.Repeat(part, times));
         using var csv = new StringWriter();
@@ -146,5 +147,20 @@ public sealed class ImportFileTests
         Assert.Contains("\n\"=\"\"1E5\"\"\",,,\"=\"\"", csv.ToString(), StringComparison.Ordinal);
         var fields = Assert.Single(SubscriptionCsv.Read(csv.ToString()).Rows).Fields;
         Assert.Equal(("1E5", text), ((string?)fields["id"], (string?)fields["transformation"]));
+    }
+
+    [Theory]
+    [InlineData("@")]
+    [InlineData("😀")]
+    public void Exported_literals_fit_Excels_limit_of_255_characters(string character)
+    {
+        var text = "@" + string.Concat(Enumerable.Repeat(character, 600));
+        using var csv = new StringWriter();
+
+        SubscriptionCsv.Write([JsonSerializer.SerializeToElement(new { id = "a", transformation = text })], csv);
+
+        var literals = Regex.Matches(csv.ToString(), "(@|😀)+").Select(match => match.Value).ToList();
+        Assert.Equal(text, string.Concat(literals));
+        Assert.All(literals, literal => Assert.InRange(literal.Length, 1, 255));
     }
 }

@@ -15,11 +15,21 @@ public sealed class ProcessIdentityTests
     }
 
     [Fact]
-    public void Process_does_not_replace_one_on_another_port_or_machine()
+    public void Process_does_not_replace_one_on_another_port_or_address()
     {
         Assert.False(_process.Replaces(ProcessIdentity.ListeningOn("127.0.0.1", 14053).Text));
         Assert.False(_process.Replaces(ProcessIdentity.ListeningOn("127.0.0.2", 4053).Text));
-        Assert.False(_process.Replaces("0123 another-machine net:[4026531840] 127.0.0.1:4053"));
         Assert.False(_process.Replaces(other: null));
+    }
+
+    [Fact]
+    public void Process_does_not_replace_one_on_another_machine_or_in_another_container()
+    {
+        Linux.Require("/proc");
+        var other = ProcessIdentity.ListeningOn("127.0.0.1", 4053).Text;
+        var bootId = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
+
+        Assert.False(_process.Replaces(other.Replace(bootId, $"{Guid.NewGuid()}", StringComparison.Ordinal)));
+        Assert.False(_process.Replaces(other.Replace("net:[", "net:[1", StringComparison.Ordinal)));
     }
 }

@@ -27,6 +27,14 @@ public sealed class BrandTests : IDisposable
         }
     }
 
+    [Theory]
+    [InlineData("#ff0000", 4.0)]
+    [InlineData("#00ff00", 1.37)]
+    [InlineData("#0000ff", 8.59)]
+    [InlineData("#767676", 4.54)]
+    public void Contrast_with_white_is_the_WCAG_ratio(string color, double ratio) =>
+        Assert.Equal(ratio, AccentColor.Contrast(new MudColor(color), new MudColor("#ffffff")), precision: 2);
+
     [Fact]
     public void A_colour_with_enough_contrast_is_unchanged()
     {
@@ -46,6 +54,21 @@ public sealed class BrandTests : IDisposable
     [Fact]
     public void A_logo_must_be_an_image() =>
         Assert.Contains("not a supported image", Assert.Single(OptionsFaults.Of(("Dashboard:LogoPath", FileOf("logo.txt", "Acme")))), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_name_has_at_most_40_characters()
+    {
+        Assert.Empty(OptionsFaults.Of(("Dashboard:Name", new string('x', 40))));
+        Assert.Single(OptionsFaults.Of(("Dashboard:Name", new string('x', 41))));
+    }
+
+    [Fact]
+    public void A_logo_has_at_most_256_KiB()
+    {
+        var largest = """<svg xmlns="http://www.w3.org/2000/svg"></svg>""".PadRight(256 * 1024);
+        Assert.Empty(OptionsFaults.Of(("Dashboard:LogoPath", FileOf("logo.svg", largest))));
+        Assert.Single(OptionsFaults.Of(("Dashboard:LogoPath", FileOf("logo.svg", largest + " "))));
+    }
 
     [Fact]
     public async Task Anonymous_pages_show_the_platforms_branding()

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using Microsoft.AspNetCore.DataProtection;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Domain.Commands;
@@ -16,11 +17,18 @@ public sealed class SecretVaultTests
         var vault = Vaults.InMemory();
         var (one, two) = (vault.Encrypt(Clear), vault.Encrypt(Clear));
         Assert.True(one.IsEncrypted);
-        Assert.DoesNotContain("Bearer", one.Value, StringComparison.Ordinal);
         Assert.NotEqual(one, two);
         Assert.Equal(Clear, vault.Decrypt(one));
         Assert.True(vault.HaveSameValue(one, two));
         Assert.False(vault.HaveSameValue(one, vault.Encrypt(new Secret("Bearer other"))));
+    }
+
+    [Fact]
+    public void A_secret_is_encrypted_and_not_merely_encoded()
+    {
+        var value = PlantedSecrets.Authorization(1);
+        Assert.NotNull(PlantedSecrets.FindIn(Convert.ToBase64String(Encoding.UTF8.GetBytes(value))));
+        Assert.Null(PlantedSecrets.FindIn(Vaults.InMemory().Encrypt(new Secret(value)).Value));
     }
 
     [Fact]

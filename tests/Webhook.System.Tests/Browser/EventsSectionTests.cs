@@ -178,12 +178,18 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Operators_can_discard_parked_events_and_customers_cannot()
     {
         await Customers.CreateAsync("events-5", Endpoint.UrlOf("refuses"), events: 3);
         await Customers.UntilAsync("events-5", v => v.GetProperty("parked").GetInt32() == 2, "two are parked");
         await OpenAsync("events-5");
         await Expect(Rows).ToHaveCountAsync(3);
+        await Window.GoAsync("/subscriptions/events-5?state=parked");
+        await Expect(Rows).ToHaveCountAsync(2);
+        await Expect(Window.Page.GetByRole(AriaRole.Button, new() { Name = "Discard" })).ToHaveCountAsync(0);
+        await Window.By(AriaRole.Button, "Show event lesson-1").First.ClickAsync();
+        await Window.By(AriaRole.Button, "Replay event").WaitForAsync();
         await Expect(Window.Page.GetByRole(AriaRole.Button, new() { Name = "Discard" })).ToHaveCountAsync(0);
 
         await Window.Page.Context.ClearCookiesAsync();

@@ -38,16 +38,19 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task The_support_role_has_read_only_access_to_every_page()
     {
-        await Customers.CreateAsync("helped-1", Endpoint.UrlOf("well"));
-        await Customers.SendAsync("helped-1", "lesson-1");
+        await Customers.CreateAsync("helped-1", Endpoint.UrlOf("refuses"), events: 3);
+        await Customers.UntilAsync("helped-1", v => v.GetProperty("parked").GetInt32() == 2, "two are parked");
         await Window.SignInAsync(DashboardCluster.SupportKey);
         await Window.GoAsync("/subscriptions");
         await Window.By(AriaRole.Link, "helped-1").ClickAsync();
         await Window.By(AriaRole.Button, "Show event lesson-1").First.ClickAsync();
-        await Window.SaysAsync("Sample Sampleson");
-        await Window.LeaveDialogAsync("Close");
+        await Window.SaysAsync("so it is parked");
+        await OffersAsync("Copy", "Show", "#", "Close", "Theme", "Sign out", "Clear");
+        await Window.GoAsync("/subscriptions/helped-1?state=parked");
+        await Window.By(AriaRole.Button, "Show event lesson-1").First.WaitForAsync();
         await OffersAsync("Copy", "Show event", "Theme", "Sign out", "Clear");
         await Window.GoAsync("/subscriptions");
         await OffersAsync("Theme", "Sign out", "Clear");
@@ -62,7 +65,9 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
             foreach (var button in await buttons.AllAsync())
             {
                 var name = await button.GetAttributeAsync("aria-label") ?? await button.InnerTextAsync();
-                Assert.True(Array.Exists(harmless, known => name.StartsWith(known, StringComparison.Ordinal)), $"{Window.Page.Url} offers “{name}”");
+                Assert.True(
+                    Array.Exists(harmless, known => name.StartsWith(known, StringComparison.Ordinal)),
+                    $"{Window.Page.Url} offers “{name}”");
             }
         }
     }

@@ -85,6 +85,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.GoAsync("/subscriptions/page-4");
         await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Authorization header").FillAsync("Bearer of-this-test");
+        Assert.Contains("of-this-test", await ReadPageAndFieldsAsync(), StringComparison.Ordinal);
         await Window.Labelled("Max concurrent requests").FillAsync("2.5");
         await Window.Page.Keyboard.PressAsync("Enter");
         await Window.SaysAsync("whole number");
@@ -95,12 +96,15 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.Page.GetByText("Credentials and details").ClickAsync();
         await Window.SaysAsync("Set (hidden)");
         await Window.SaysAsync("Up to 4");
-        Assert.DoesNotContain("of-this-test", await Window.Page.ContentAsync(), StringComparison.Ordinal);
+        await Window.OpenDialogAsync("Settings");
+        Assert.DoesNotContain("of-this-test", await ReadPageAndFieldsAsync(), StringComparison.Ordinal);
+        await Window.LeaveDialogAsync("Cancel");
         await Window.OpenDialogAsync("Edit credentials");
         await Expect(Window.Labelled("Authorization header")).ToBeFocusedAsync();
         await Window.By(AriaRole.Button, "Remove Authorization").ClickAsync();
         await Window.By(AriaRole.Button, "Save").ClickAsync();
-        await Customers.UntilAsync("page-4", v => !v.GetProperty("authorization_set").GetBoolean(), "the header value is removed");
+        await Customers.UntilAsync(
+            "page-4", v => !v.GetProperty("authorization_set").GetBoolean(), "the header value is removed");
         await Window.GoAsync("/subscriptions/nobody");
         await Window.SaysAsync("No subscription has this id");
         Window.AssertQuiet();
@@ -134,4 +138,8 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.Labelled("Callback URL").FillAsync(url);
         await Window.By(AriaRole.Button, "Save").ClickAsync();
     }
+
+    /// <summary>The HTML alone lacks the fields' current values.</summary>
+    private Task<string> ReadPageAndFieldsAsync() => Window.Page.EvaluateAsync<string>(
+        "document.documentElement.outerHTML + [...document.querySelectorAll('input, textarea')].map(field => field.value)");
 }

@@ -11,18 +11,25 @@ public sealed class CertificateCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Certificates_share_one_CA_and_only_the_owner_can_read_their_keys()
+    [Trait("Category", "Gate")]
+    public async Task Certificates_share_one_CA_last_a_year_and_only_the_owner_can_read_any_key()
     {
-        Assert.Equal(0, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", "node-1", "sender", "--password", "trial")).Code);
-        Assert.Equal(0, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", "node-2", "--password", "trial")).Code);
+        Assert.Equal(0, (await CreateAsync("--name", "node-1", "sender", "--password", "trial")).Code);
+        Assert.Equal(0, (await CreateAsync("--name", "node-2", "--password", "trial")).Code);
         foreach (var name in new[] { "node-1", "sender", "node-2" })
         {
             var file = Path.Combine(_folder.Path, $"{name}.pfx");
             var tls = ClusterTls.Load(file, "trial", Path.Combine(_folder.Path, "authority.pem"));
             Assert.True(tls.Certificate.HasPrivateKey);
-            if (!OperatingSystem.IsWindows())
+            Assert.Equal(DateTimeOffset.UtcNow.AddYears(1), tls.EndsAt, TimeSpan.FromDays(2));
+        }
+
+        if (!OperatingSystem.IsWindows())
+        {
+            foreach (var name in new[] { "authority", "node-1", "sender", "node-2" })
             {
-                Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+                var mode = File.GetUnixFileMode(Path.Combine(_folder.Path, $"{name}.pfx"));
+                Assert.Equal((name, UnixFileMode.UserRead | UnixFileMode.UserWrite), (name, mode));
             }
         }
     }

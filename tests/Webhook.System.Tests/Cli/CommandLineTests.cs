@@ -43,18 +43,13 @@ public sealed class CommandLineTests
     [Fact]
     public async Task A_value_that_begins_with_an_at_sign_is_not_a_files_name()
     {
-        var file = Path.GetTempFileName();
-        try
-        {
-            await File.WriteAllTextAsync(file, Secret);
-            var (code, _, error) = await CommandRunner.RunWithKeyAsync(Secret, "subscription", "set", "customer-1", "--authorization", $"@{file}", "--url", "http://127.0.0.1:1");
-            Assert.Equal(1, code);
-            Assert.StartsWith("Cannot reach http://127.0.0.1:1/", error, StringComparison.Ordinal);
-        }
-        finally
-        {
-            File.Delete(file);
-        }
+        await using var program = await OtherProgram.StartAsync(Results.Text("[]", "application/json"));
+
+        var (_, _, error) = await CommandRunner.RunAsync(
+            "subscription", "set", "customer-1", "--authorization", "@no-such-file", "--url", program.Url);
+
+        // Reading the file would have failed before the request.
+        Assert.Contains("did not come from a node", error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,4 +1,8 @@
 using System.Net;
+using Microsoft.AspNetCore.Authentication.Cookies;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Dashboard;
 
@@ -40,14 +44,20 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     }
 
     [Fact]
-    public async Task The_session_cookie_is_SameSite_and_HttpOnly()
+    public async Task The_session_cookie_is_SameSite_and_HttpOnly_and_does_not_contain_the_key()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var answer = await visitor.SignInAsync(KeyedNode.OperatorKey);
-        var cookie = answer.Headers.GetValues("Set-Cookie").Single(c => c.StartsWith("webhook-session=", StringComparison.Ordinal));
+        var cookie = answer.Headers.GetValues("Set-Cookie")
+            .Single(c => c.StartsWith("webhook-session=", StringComparison.Ordinal));
         Assert.Contains("samesite=lax", cookie, StringComparison.Ordinal);
         Assert.Contains("httponly", cookie, StringComparison.Ordinal);
-        Assert.DoesNotContain(KeyedNode.OperatorKey, cookie, StringComparison.Ordinal);
+
+        var options = shared.Node.Services.GetRequiredService<IOptionsMonitor<CookieAuthenticationOptions>>();
+        var ticket = options.Get(Session.SchemeName).TicketDataFormat.Unprotect(cookie.Split('=', ';')[1]);
+        var claims = string.Join(' ', ticket!.Principal.Claims);
+        Assert.Contains("name: ops", claims, StringComparison.Ordinal);
+        Assert.DoesNotContain(KeyedNode.OperatorKey, claims, StringComparison.Ordinal);
     }
 
     [Theory]

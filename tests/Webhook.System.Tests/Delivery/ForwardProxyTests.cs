@@ -19,12 +19,14 @@ public sealed class ForwardProxyTests
         await using var endpoint = new RawEndpoint(Thanks);
         var named = new Uri($"http://customer.example:{endpoint.Port}/hook");
 
-        Assert.Equal(Outcome.Delivered, (await PostAsync(named, new DeliveryOptions(), new ScriptedNames([IPAddress.Loopback]))).Outcome);
-        Assert.Equal(Outcome.Delivered, (await PostAsync(named, new DeliveryOptions { Proxy = $"127.0.0.1:{proxy.Port}" }, new ScriptedNames([IPAddress.Loopback]))).Outcome);
+        Assert.Equal(
+            Outcome.Delivered, (await PostAsync(named, new DeliveryOptions(), new ScriptedNames([IPAddress.Loopback]))).Outcome);
+        var proxied = new DeliveryOptions { Proxy = $"127.0.0.1:{proxy.Port}" };
+        Assert.Equal(Outcome.Delivered, (await PostAsync(named, proxied, new ScriptedNames([IPAddress.Loopback]))).Outcome);
 
         Assert.Equal(2, endpoint.Requests.Count);
         Assert.Equal(Encoding.UTF8.GetString(endpoint.Requests[0]), Encoding.UTF8.GetString(endpoint.Requests[1]));
-        Assert.Contains($"CONNECT 127.0.0.1:{endpoint.Port} ", proxy.Log, StringComparison.Ordinal);
+        Assert.Matches($"Request.*CONNECT 127.0.0.1:{endpoint.Port} ", proxy.Log);
         Assert.DoesNotContain("customer.example", proxy.Log, StringComparison.Ordinal);
     }
 

@@ -65,6 +65,7 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
         await using var node = new LocalNode(_setup);
         await node.StartAsync();
         await AssertDeliveriesAsync(node);
+        Assert.Contains("Sample Sampleson", await ReadRecordsAsync(), StringComparison.Ordinal);
         await _shell.RunAsync("webhook learner erase --id 1");
         Assert.Equal(0, (await node.ReadSubscriptionAsync("dead")).GetProperty("undelivered").GetInt32());
         Assert.DoesNotContain("Sample Sampleson", await ReadRecordsAsync(), StringComparison.Ordinal);

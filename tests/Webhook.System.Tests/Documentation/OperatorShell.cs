@@ -59,16 +59,16 @@ internal sealed class OperatorShell : IDisposable
     /// <summary>Runs a script that must succeed, and returns its output.</summary>
     public async Task<string> RunAsync(string script)
     {
-        var (code, output, error) = await TryAsync(script);
+        var (code, output, error) = await TryAsync($"set -e\n{script}");
         Assert.True(code == 0, $"{script}\n{output}\n{error}");
         return output + error;
     }
 
+    /// <summary>Runs a script as an operator's shell does, which continues after a command has failed.</summary>
     public Task<(int Code, string Output, string Error)> TryAsync(string script)
     {
         // There is no container engine in tests, so "docker run" runs the container's command on local folders.
         var prelude = $$"""
-            set -e
             PATH='{{string.Join(':', new[] { PostgresBinaries.Find(), MySqlServer.Binaries }.OfType<string>())}}':$PATH
             webhook() { dotnet '{{typeof(Node).Assembly.Location}}' "$@"; }
             sudo() { "$@"; }

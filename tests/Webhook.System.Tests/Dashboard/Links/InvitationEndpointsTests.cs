@@ -111,6 +111,20 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
         Assert.Equal(HttpStatusCode.OK, await PostAsync(customer, "accept", first));
     }
 
+    [Theory]
+    [InlineData(Invite, 7 * 24)]
+    [InlineData("""{"invite":true,"valid_for":"01:00:00"}""", 1)]
+    public async Task An_invitation_lasts_for_the_requested_time_or_seven_days(string body, int hours)
+    {
+        var before = DateTimeOffset.UtcNow.AddSeconds(-1);
+
+        var issued = await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/invited-9/link", body);
+
+        var (_, until) = _node.Services.GetRequiredService<CustomerLinks>().DecryptInvitation(TokenOf(issued))!.Value;
+        Assert.InRange(until, before.AddHours(hours), DateTimeOffset.UtcNow.AddHours(hours));
+        Assert.Equal(until, issued.GetProperty("valid_until").GetDateTimeOffset());
+    }
+
     [Fact]
     public async Task An_invitation_expires_and_is_not_interchangeable_with_a_portal_link()
     {

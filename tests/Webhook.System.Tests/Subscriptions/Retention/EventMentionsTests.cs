@@ -67,6 +67,7 @@ public sealed class EventMentionsTests : IDisposable
             .Select(e => e.EventId).ToHashSet();
         Assert.Empty(identified.Intersect(ids));
         Assert.Superset(new HashSet<string> { "e100", "e102", "e142", "e145" }, identified);
+        Assert.Contains(rows, row => row.Message.AsSpan().IndexOf("learner-145"u8) >= 0);
         Assert.DoesNotContain(rows, row => row.Message.AsSpan().IndexOf("learner-140"u8) >= 0);
     }
 

@@ -32,6 +32,23 @@ public sealed class OpenIdSignInTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Configured_role_names_replace_the_default_names()
+    {
+        using var provider = await OpenIdProvider.StartAsync($"{_url}/sign-in/callback");
+        await using var node = await StartNodeAsync(
+            provider, "--Webhook:SignIn:OperatorRole=admins", "--Webhook:SignIn:SupportRole=agents");
+        Assert.Equal(HttpStatusCode.Forbidden, (await SignInAsync("operator")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await SignInAsync("support")).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await SignInAsync("helpdesk")).Status);
+
+        await SignInAsync("admins");
+        await SignInAsync("agents");
+        AssertLogged("admins@", "signed in", "Operator");
+        AssertLogged("agents@", "signed in", "Support");
+    }
+
+    [Fact]
     public async Task Sign_in_ends_at_the_public_URL_even_if_it_starts_at_another_host()
     {
         var publicUrl = _url.Replace("127.0.0.1", "localhost", StringComparison.Ordinal) + "/webhooks";
@@ -88,6 +105,7 @@ public sealed class OpenIdSignInTests : IDisposable
     [InlineData("userinfo-for-another-subject", "realm_access.roles", HttpStatusCode.Unauthorized, "Subject")]
     [InlineData("userinfo-503", "roles", HttpStatusCode.Unauthorized, "503")]
     [InlineData("userinfo-503", "realm_access.roles", HttpStatusCode.OK, "503")]
+    [Trait("Category", "Gate")]
     public async Task Roles_in_the_ID_token_outlast_a_UserInfo_outage_but_not_a_response_for_another_subject(
         string trait, string claim, HttpStatusCode status, string logged)
     {
@@ -98,6 +116,7 @@ public sealed class OpenIdSignInTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Repeated_callback_returns_a_signed_in_user_to_the_dashboard_and_signs_in_nobody_else()
     {
         using var provider = await OpenIdProvider.StartAsync($"{_url}/sign-in/callback");

@@ -1,14 +1,11 @@
-using System.Net;
-using System.Net.Http.Headers;
 using System.Security.Claims;
 using System.Text.Json;
-using System.Text.RegularExpressions;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using static Webhook.Tests.Operations.Callers;
 
 namespace Webhook.Tests.Operations;
 
@@ -60,33 +57,11 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
     }
 
     [Fact]
-    public async Task An_operation_checks_its_permission_whatever_the_page_offers()
+    public async Task A_customer_cannot_end_a_pause()
     {
-        var node = shared.Node;
-        var (subscriptions, events) = (Get<SubscriptionOperations>(node), Get<EventOperations>(node));
-        var (view, other) = (await CreateAsync(node, "op-a"), await CreateAsync(node, "op-b"));
-        var (customer, url) = (CustomerOf(view), SettingsChange.None with { CallbackUrl = Url });
-
-        Assert.Null((await subscriptions.PutAsync(customer, view, url)).Rejection);
-        Assert.Null((await events.CompareAsync(Staff(ApiRole.Support), view, default)).Rejection);
-        Assert.All(
-            new[]
-            {
-                (await subscriptions.PutAsync(customer, other, url)).Rejection,
-                (await subscriptions.PutAsync(customer, "op-a", url)).Rejection,
-                (await subscriptions.PutAsync(customer, view, SettingsChange.None with { MaxInFlight = 2 })).Rejection,
-                (await subscriptions.PutAsync(customer, view, SettingsChange.None with { Pause = true })).Rejection,
-                (await subscriptions.PutAsync(customer, view, SettingsChange.None with { EncryptedSecrets = new Dictionary<string, string?>() })).Rejection,
-                (await subscriptions.ExportWithSecretsAsync(Staff(ApiRole.Helpdesk), "", default)).Rejection,
-                (await subscriptions.CancelAsync(customer, view)).Rejection,
-                (await events.DropParkedAsync(customer, view, null)).Rejection,
-                (await events.ReplayParkedAsync(Staff(ApiRole.Support), view)).Rejection,
-                (await subscriptions.AcceptInvitationAsync(Anonymous with { Invitation = new Invitation("c", "ops", 0) }, "d", url)).Rejection,
-                (await subscriptions.TestAsync(Anonymous with { Invitation = new Invitation("op-a", "ops", 0) }, view)).Rejection,
-            },
-            rejection => Assert.Same(OperationRunner.NotAllowed, rejection));
-        Assert.Same(OperationRunner.NotVisible, (await events.CompareAsync(customer, other, default)).Rejection);
-        Assert.Same(OperationRunner.NotVisible, (await subscriptions.ReadAsync(Staff(ApiRole.Reader), "op-a")).Rejection);
+        var subscriptions = Get<SubscriptionOperations>(shared.Node);
+        var view = await CreateAsync(shared.Node, "op-a");
+        var customer = CustomerOf(view);
 
         await subscriptions.PauseAsync(Operator, view);
         Assert.Equal(CommandRejected.PausedByOperator, (await subscriptions.ResumeAsync(customer, view)).Rejection);
@@ -132,50 +107,6 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
 
         async Task<JsonElement> LatestAsync() => (await node.GetAsync("/v1/audit")).GetProperty("changes").EnumerateArray().DefaultIfEmpty(JsonElement.Parse("""{"change":""}""")).First();
     }
-
-    [Fact]
-    public async Task Reader_and_helpdesk_keys_reach_only_the_routes_listed_for_them()
-    {
-        string[] roles = ["reader", "support", "helpdesk"];
-        await using var node = await ApiNode.StartAsync(
-        [
-            .. roles.SelectMany((role, i) => new[] { $"--Webhook:ApiKeys:{i}:Name={role}", $"--Webhook:ApiKeys:{i}:Key={role}-key-of-this-test", $"--Webhook:ApiKeys:{i}:Role={role}" }),
-        ]);
-        Assert.Equal(
-            ["GetCluster", "GetContact", "GetSubscription", "ListAttempts", "ListChanges", "ListOutboxes", "ListRejections", "ListSubscriptions"],
-            await ReachedAsync(node, "reader"));
-        string[] troubleshooting = ["CheckEndpoint", "ReplayEvents", "ResumeSubscription", "TestSubscription"];
-        Assert.Equal((await ReachedAsync(node, "support")).Concat(troubleshooting).Order(StringComparer.Ordinal), await ReachedAsync(node, "helpdesk"));
-    }
-
-    private static async Task<IEnumerable<string>> ReachedAsync(ApiNode node, string role)
-    {
-        node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", $"{role}-key-of-this-test");
-        var reached = new List<string>();
-        foreach (var route in Get<EndpointDataSource>(node).Endpoints.OfType<RouteEndpoint>())
-        {
-            if (route.RoutePattern.RawText is { } pattern && pattern.StartsWith("/v1", StringComparison.Ordinal))
-            {
-                var method = new HttpMethod(route.Metadata.GetMetadata<HttpMethodMetadata>()!.HttpMethods[0]);
-                if ((await node.CallAsync(method, Regex.Replace(pattern, "{.*?}", "a"))).Status != HttpStatusCode.Forbidden)
-                {
-                    reached.Add(route.Metadata.GetMetadata<IEndpointNameMetadata>()!.EndpointName);
-                }
-            }
-        }
-
-        return reached.Order(StringComparer.Ordinal);
-    }
-
-    private static Caller Anonymous => new(Via.Link, () => Task.FromResult(new ClaimsPrincipal()));
-
-    private static Caller Staff(ApiRole role) =>
-        OnPage(new ClaimsIdentity([new Claim(ClaimTypes.Name, "staff"), new Claim(ClaimTypes.Role, role.ToString())], Session.SchemeName));
-
-    private static Caller CustomerOf(SubscriptionView view) =>
-        OnPage(CustomerSession.Create(new CustomerLink(view.Id, view.Generation, "ops", 0), DateTimeOffset.MaxValue, DateTimeOffset.UtcNow));
-
-    private static Caller OnPage(ClaimsIdentity session) => new(Via.Dashboard, () => Task.FromResult(new ClaimsPrincipal(session)));
 
     private static T Get<T>(ApiNode node)
         where T : notnull => node.Services.GetRequiredService<T>();

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
@@ -13,59 +14,50 @@ namespace Webhook.Tests.Security;
 public sealed class ApiKeyTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Fact]
-    public async Task Sender_key_only_sends_events_operator_key_has_full_access_and_no_key_has_none()
+    public async Task Key_is_configured_as_text_or_as_a_hash_and_the_hash_itself_is_no_key()
     {
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes("operator-key-of-this-test")));
         await using var node = await ApiNode.StartAsync(
-            "--Webhook:ApiKeys:0:Name=lessons", "--Webhook:ApiKeys:0:Key=sender-key-of-this-test", "--Webhook:ApiKeys:0:Role=sender",
+            "--Webhook:ApiKeys:0:Name=lessons", "--Webhook:ApiKeys:0:Key=sender-key-of-this-test",
+            "--Webhook:ApiKeys:0:Role=sender",
             "--Webhook:ApiKeys:1:Name=ops", $"--Webhook:ApiKeys:1:KeyHash={hash}", "--Webhook:ApiKeys:1:Role=operator");
 
         Assert.Equal(HttpStatusCode.Unauthorized, await PutAsync(node, null));
-        Assert.Equal(HttpStatusCode.Unauthorized, await PutAsync(node, "wrong"));
+        Assert.Equal(HttpStatusCode.Unauthorized, await PutAsync(node, hash));
         Assert.Equal(HttpStatusCode.Forbidden, await PutAsync(node, "sender-key-of-this-test"));
         Assert.Equal(HttpStatusCode.Created, await PutAsync(node, "operator-key-of-this-test"));
         node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", "sender-key-of-this-test");
         await node.SendAsync("keys-1", "event-1");
-        Assert.Equal(HttpStatusCode.Forbidden, (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/keys-1")).Status);
-        Assert.Equal(HttpStatusCode.Forbidden, (await node.CallAsync(HttpMethod.Get, "/v1/cluster")).Status);
     }
 
     [Fact]
-    public async Task Reader_sees_no_learner_data_support_sees_it_and_neither_can_change_anything()
+    public async Task Reader_sees_no_learner_data_support_sees_it_and_a_403_names_the_role_to_use()
     {
-        await using var endpoint = await ScriptedEndpoint.StartAsync(received => new Reply(200, Encoding.UTF8.GetString(received.Body)));
+        await using var endpoint = await ScriptedEndpoint.StartAsync(post => new Reply(200, Encoding.UTF8.GetString(post.Body)));
         await using var node = await ApiNode.StartAsync(
         [
             .. KeyedNode.Keys,
-            "--Webhook:ApiKeys:2:Name=prometheus", "--Webhook:ApiKeys:2:Key=reader-key-of-this-test", "--Webhook:ApiKeys:2:Role=reader",
-            "--Webhook:ApiKeys:3:Name=help-desk", "--Webhook:ApiKeys:3:Key=support-key-of-this-test", "--Webhook:ApiKeys:3:Role=support",
+            "--Webhook:ApiKeys:2:Name=prometheus", "--Webhook:ApiKeys:2:Key=reader-key-of-this-test",
+            "--Webhook:ApiKeys:2:Role=reader",
+            "--Webhook:ApiKeys:3:Name=help-desk", "--Webhook:ApiKeys:3:Key=support-key-of-this-test",
+            "--Webhook:ApiKeys:3:Role=support",
         ]);
         As(KeyedNode.OperatorKey);
         await node.CreateAsync("roles-1", endpoint.Url);
         await node.SendAsync("roles-1", "event-1");
         await node.AwaitAsync("roles-1", view => view.GetProperty("delivered").GetInt64() == 1, "the event is delivered");
+        const string conflicting = """
+            {"user":{"id":"1","name":"A","email":""},"lesson":{"id":"2","title":"Planted"},"completed_at":"2026-01-02T03:04:05Z"}
+            """;
+        await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/roles-1/events", conflicting, "event-1");
+        await Eventually.TrueAsync(SeesRejectedLessonAsync, "the rejection is stored");
 
         foreach (var (key, seesAll) in new[] { ("reader-key-of-this-test", false), ("support-key-of-this-test", true) })
         {
             As(key);
-            foreach (var path in new[] { "/v1/subscriptions", "/v1/subscriptions/roles-1", "/v1/cluster", "/v1/audit", "/metrics" })
-            {
-                using var seen = await node.Http.GetAsync(new Uri(path, UriKind.Relative));
-                Assert.Equal(HttpStatusCode.OK, seen.StatusCode);
-            }
-
             var attempt = (await node.GetAsync("/v1/subscriptions/roles-1/attempts")).GetProperty("attempts")[0];
             Assert.Equal(seesAll, attempt.GetProperty("excerpt").GetString() is not null);
-            foreach (var path in new[] { "events?state=all", "events/event-1", "comparison" }.Select(path => $"/v1/subscriptions/roles-1/{path}"))
-            {
-                Assert.Equal(seesAll ? HttpStatusCode.OK : HttpStatusCode.Forbidden, (await node.CallAsync(HttpMethod.Get, path)).Status);
-            }
-
-            Assert.Equal(seesAll ? HttpStatusCode.OK : HttpStatusCode.Forbidden, (await node.CallAsync(HttpMethod.Post, "/v1/learners/search", """{"id":"1"}""")).Status);
-            foreach (var (method, path) in new[] { (HttpMethod.Post, "pause"), (HttpMethod.Post, "test"), (HttpMethod.Post, "events"), (HttpMethod.Delete, "events/event-1"), (HttpMethod.Delete, "") })
-            {
-                Assert.Equal(HttpStatusCode.Forbidden, (await node.CallAsync(method, $"/v1/subscriptions/roles-1/{path}")).Status);
-            }
+            Assert.Equal(seesAll, await SeesRejectedLessonAsync());
         }
 
         // A 403 names the least role that is allowed.
@@ -83,6 +75,9 @@ public sealed class ApiKeyTests(SharedNode shared) : IClassFixture<SharedNode>
             var (_, problem) = await node.CallAsync(method, $"/v1/subscriptions/roles-1{path}");
             Assert.Contains($"{role} role", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
         }
+
+        async Task<bool> SeesRejectedLessonAsync() =>
+            $"{await node.GetAsync("/v1/subscriptions/roles-1/rejections")}".Contains("Planted", StringComparison.Ordinal);
 
         void As(string key) => node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", key);
     }
@@ -144,18 +139,23 @@ public sealed class ApiKeyTests(SharedNode shared) : IClassFixture<SharedNode>
     {
         var node = shared.Node;
         var paths = (await node.GetAsync("/openapi/v1.json")).GetProperty("paths");
-        string[] expected =
-        [
-            "/v1/subscriptions", "/v1/subscriptions/{id}", "/v1/subscriptions/{id}/pause", "/v1/subscriptions/{id}/resume",
-            "/v1/subscriptions/{id}/test", "/v1/subscriptions/{id}/replay", "/v1/subscriptions/{id}/events",
-            "/v1/subscriptions/{id}/events/{eventId}", "/v1/subscriptions/{id}/attempts", "/v1/subscriptions/{id}/link", "/v1/subscriptions/{id}/links",
-            "/v1/cluster", "/v1/cluster/leave", "/v1/cluster/down",
-        ];
-        Assert.All(expected, path => Assert.True(paths.TryGetProperty(path, out _), $"{path} is missing"));
+        var described = (
+            from path in paths.EnumerateObject()
+            from method in path.Value.EnumerateObject()
+            select (Method: method.Name.ToUpperInvariant(), Path: path.Name, Tag: method.Value.GetProperty("tags")[0].GetString())
+        ).ToList();
+        var mapped =
+            from route in node.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+            let path = route.RoutePattern.RawText!.TrimEnd('/')
+            where path.StartsWith("/v1", StringComparison.Ordinal)
+            from method in route.Metadata.GetRequiredMetadata<HttpMethodMetadata>().HttpMethods
+            select $"{method} {path}";
+        Assert.Equal(mapped.Order(), described.Select(route => $"{route.Method} {route.Path}").Order());
 
-        var tags = paths.EnumerateObject().SelectMany(path => path.Value.EnumerateObject().SelectMany(call => call.Value.GetProperty("tags").EnumerateArray().Select(tag => (Tag: tag.GetString(), path.Name))));
-        Assert.Equal(["/v1/mail/test"], tags.Where(call => call.Tag == "Mail").Select(call => call.Name));
-        Assert.All(tags.Where(call => call.Tag == "Subscriptions"), call => Assert.Matches("^/v1/(subscriptions|export(/secrets)?$)", call.Name));
+        Assert.Equal(["/v1/mail/test"], described.Where(route => route.Tag == "Mail").Select(route => route.Path));
+        Assert.All(
+            described.Where(route => route.Tag == "Subscriptions"),
+            route => Assert.Matches("^/v1/(subscriptions|export(/secrets)?$)", route.Path));
     }
 
     private static async Task<HttpStatusCode> PutAsync(ApiNode node, string? key)

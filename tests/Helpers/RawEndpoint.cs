@@ -115,7 +115,8 @@ internal sealed class RawEndpoint : IAsyncDisposable
             return null;
         }
 
-        var header = text[..end].Split("\r\n").First(l => l.StartsWith("Content-Length: ", StringComparison.OrdinalIgnoreCase));
+        var header = text[..end].Split("\r\n")
+            .FirstOrDefault(l => l.StartsWith("Content-Length: ", StringComparison.OrdinalIgnoreCase), "Content-Length: 0");
         return end + 4 + int.Parse(header["Content-Length: ".Length..], System.Globalization.CultureInfo.InvariantCulture);
     }
 }

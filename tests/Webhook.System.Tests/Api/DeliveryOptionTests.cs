@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
@@ -5,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Delivery;
 using Webhook.Messages;
+using Webhook.Tests.Delivery;
 
 namespace Webhook.Tests.Api;
 
@@ -54,6 +56,38 @@ public sealed class DeliveryOptionTests
         await node.AwaitAsync(Id, v => v.GetProperty("phase").GetString() == "Waiting", "it is waiting");
         var retry = (await node.GetAsync($"/v1/subscriptions/{Id}")).GetProperty("retry");
         Assert.Equal((1, 1), (endpoint.All.Count, retry.GetProperty("number").GetInt32()));
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task AllowedNetworks_exempts_no_other_private_address()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:AllowedNetworks:0=127.0.0.2/31");
+        await node.CreateAsync(Id, endpoint.Url);
+        var report = await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/test");
+        Assert.Contains("Blocked", report.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.Empty(endpoint.All);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1")]
+    [InlineData("customer.example", "--Webhook:Delivery:ProxyLooksUpNames=true")]
+    [Trait("Category", "Gate")]
+    public async Task Proxy_is_never_bypassed_and_gets_the_checked_address_by_default(string target, params string[] settings)
+    {
+        await using var proxy = new RawEndpoint("HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n");
+        await using var endpoint = new RawEndpoint("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+        await using var node = await ApiNode.StartAsync(
+            folder: null, services => services.AddSingleton<INameResolver>(new ScriptedNames([IPAddress.Loopback])),
+            [$"--Webhook:Delivery:Proxy=http://127.0.0.1:{proxy.Port}", .. settings]);
+        await node.CreateAsync(Id, $"http://customer.example:{endpoint.Port}/hook");
+
+        await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/test");
+
+        var request = Encoding.ASCII.GetString(Assert.Single(proxy.Requests));
+        Assert.StartsWith($"CONNECT {target}:{endpoint.Port} ", request, StringComparison.Ordinal);
+        Assert.Equal(0, endpoint.Connections);
     }
 
     [Theory]

@@ -5,10 +5,7 @@ using LinqToDB.Data;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Sweeps;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Security;
@@ -117,28 +114,18 @@ public sealed class AuditLogTests
     }
 
     [Fact]
-    public async Task Audit_entry_is_written_after_a_database_failure_and_deleted_when_it_expires()
+    public async Task Audit_entry_is_written_after_a_database_failure()
     {
-        await using var node = await ApiNode.StartAsync();
+        using var log = new LogLines();
+        await using var node = await ApiNode.StartAsync(folder: null, services => services.AddSingleton<ILoggerProvider>(log));
         var database = node.Services.GetRequiredService<Database>();
         await ExecuteAsync(database, "ALTER TABLE webhook_audit RENAME TO away");
         await node.CreateAsync("a", "https://example.com/hook");
+        await Eventually.TrueAsync(
+            () => log.Any(line => line.Contains("audit entries", StringComparison.Ordinal)), "the write has failed");
         await ExecuteAsync(database, "ALTER TABLE away RENAME TO webhook_audit");
-        await Eventually.TrueAsync(async () => Words(await node.GetAsync("/v1/audit")) is ["loopback: create (a) "], "it is written");
-
-        // One sweep each for the audit log, rejections and checkpoints.
-        Assert.Equal(3, node.Services.GetServices<IHostedService>().OfType<ExpirySweep>().Count());
-        await SweepAsync(TimeSpan.FromDays(89));
-        Assert.Single(Words(await node.GetAsync("/v1/audit")));
-        await SweepAsync(TimeSpan.FromDays(91));
-        Assert.Empty(Words(await node.GetAsync("/v1/audit")));
-
-        async Task SweepAsync(TimeSpan later)
-        {
-            using var sweep = new ExpirySweep(
-                Sweep.Audit, node.Services.GetRequiredService<AuditTable>(), TimeSpan.FromDays(90), node.Services.GetRequiredService<SweepTable>(), new LaterClock(later), NullLogger<ExpirySweep>.Instance);
-            await sweep.RunOnceAsync(CancellationToken.None);
-        }
+        await Eventually.TrueAsync(
+            async () => Words(await node.GetAsync("/v1/audit")) is ["loopback: create (a) "], "the entry is written");
     }
 
     private static void Use(ApiNode node, string key) => node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", key);

@@ -11,7 +11,7 @@ public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<Shar
     private const string Silent = "127.0.0.1:1";
 
     [Fact]
-    public async Task No_seed_node_bootstraps_while_unreachable_members_write_heartbeats()
+    public async Task Seed_node_reports_an_unreachable_member_and_bootstraps_once_that_member_is_gone()
     {
         var shared = await postgres.NewDatabaseAsync();
         using var seen = new CancellationTokenSource();

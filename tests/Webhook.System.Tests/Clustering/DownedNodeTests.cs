@@ -37,11 +37,18 @@ public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
         var downed = cluster.Nodes[1];
         using var hanging = new TcpClient("127.0.0.1", downed.Setup.HttpPort);
         await hanging.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
-            "POST /v1/subscriptions/a/events HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nIdempotency-Key: a\r\nContent-Length: 100\r\n\r\n{"));
+            "POST /v1/subscriptions/a/events HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nIdempotency-Key: a\r\n"
+                + $"Authorization: Bearer {downed.Setup.OperatorKey}\r\nContent-Length: 200000\r\nExpect: 100-continue\r\n\r\n"));
+        using var response = new StreamReader(hanging.GetStream());
+        Assert.Equal("HTTP/1.1 100 Continue", await response.ReadLineAsync());
+        // Half of the body keeps the average above Kestrel's minimum data rate for minutes.
+        await hanging.GetStream().WriteAsync(Encoding.ASCII.GetBytes(new string(' ', 100_000)));
+
         using var answer = await cluster.Nodes[0].Api.PostAsJsonAsync("/v1/cluster/down", new { address = downed.ContactPoint });
         Assert.True(answer.IsSuccessStatusCode, await answer.Content.ReadAsStringAsync());
         var code = await downed.ExitedAsync();
         Assert.True(code == 3, $"exit code {code}; {cluster.Output}");
+        Assert.Contains("Shutdown did not finish", downed.Output, StringComparison.Ordinal);
         await trio.StartAgainAsync(downed);
         await trio.UntilMembersAsync(downed, 3);
     }

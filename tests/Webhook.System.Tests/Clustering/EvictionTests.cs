@@ -146,7 +146,7 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task Node_that_was_cut_off_from_everything_writes_nothing_when_it_returns_and_exits()
+    public async Task Node_that_was_cut_off_from_everything_keeps_its_write_gate_closed_when_it_returns_and_exits()
     {
         var database = await postgres.NewDatabaseAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Globalization;
 using System.Net;
+using System.Text.RegularExpressions;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
 
@@ -13,7 +15,7 @@ public sealed class SmallHeapTests
     private const int EventsEach = 50;
 
     [Fact]
-    public async Task A_node_with_little_memory_works_on_while_more_events_wait_than_it_may_hold_and_delivers_all_after_a_restart()
+    public async Task A_node_with_little_memory_applies_its_budget_and_delivers_every_accepted_event_after_a_restart()
     {
         // On a busy machine, sending can outlast 20 retries. Delay the later retries, so that no subscription is suspended.
         var sending = new Stopwatch();
@@ -26,7 +28,13 @@ public sealed class SmallHeapTests
             Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x8000000" },
         });
         await node.StartAsync();
-        var accepted = new ConcurrentBag<string>();
+        await node.CreateSubscriptionAsync("first", endpoint.Url);
+        Assert.Equal(HttpStatusCode.Accepted, await SendAsync(node, "first", "first"));
+        var metrics = await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+        var used = Regex.Match(metrics, @"(?m)^webhook_memory_used\S* (\S+)").Groups[1].Value;
+        Assert.InRange(double.Parse(used, CultureInfo.InvariantCulture) * 32 * 1024 * 1024, 60_000, 70_000);
+
+        var accepted = new ConcurrentBag<string> { "first" };
         var answers = new ConcurrentDictionary<HttpStatusCode, int>();
         sending.Start();
         await Parallel.ForAsync(0, Subscriptions, async (subscription, _) =>
@@ -45,6 +53,8 @@ public sealed class SmallHeapTests
         });
         // How many it turns away depends on how soon subscriptions leave memory.
         Assert.Empty(answers.Keys.Except([HttpStatusCode.Accepted, HttpStatusCode.ServiceUnavailable]));
+        // About 270 events fit before large backlogs are rejected.
+        Assert.True(accepted.Count > 200, $"Only {accepted.Count} events were accepted.");
 
         node.Kill();
         await node.ExitedAsync();

@@ -19,6 +19,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     private readonly EndpointAuthority _authority = shared.Authority;
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Trusted_certificate_is_accepted_until_it_expires_and_the_system_proxy_is_ignored()
     {
         await using var good = await TlsEndpoint.StartAsync(_authority.Issue());
@@ -244,7 +245,11 @@ public sealed class TrustingNode : IAsyncLifetime
             environment[name] = Proxy.Url.GetLeftPart(UriPartial.Authority);
         }
 
-        Node = new NodeProcess(new NodeSetup { Environment = environment, Settings = ["--Webhook:Delivery:AllowedNetworks:1=::1"] });
+        // An inherited exemption for loopback would hide a node that uses the proxy.
+        environment["no_proxy"] = "";
+        environment["NO_PROXY"] = "";
+        Node = new NodeProcess(
+            new NodeSetup { Environment = environment, Settings = ["--Webhook:Delivery:AllowedNetworks:1=::1"] });
         await Node.StartAsync();
     }
 

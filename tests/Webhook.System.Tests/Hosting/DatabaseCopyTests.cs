@@ -52,7 +52,12 @@ public sealed class DatabaseCopyTests : IDisposable
             await using var connection = Database.Open(database.Provider, database.ConnectionString).Connect();
             await using var source = _source.OpenDatabase().Connect();
             List<string> lines = [];
-            foreach (var table in DatabaseCopy.Copied.Select(table => table.Name))
+            var tables = await source.QueryToListAsync<string>("""
+                SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT LIKE 'sqlite%'
+                AND name NOT IN ('tags', 'webhook_keys', 'webhook_members', 'webhook_probe', 'webhook_epoch', 'webhook_totals')
+                """);
+            Assert.Contains("journal", tables);
+            foreach (var table in tables)
             {
                 var columns = await source.QueryToListAsync<string>(
                     $"SELECT name FROM pragma_table_info('{table}') WHERE name <> 'ordering'");

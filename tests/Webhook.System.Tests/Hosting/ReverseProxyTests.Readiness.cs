@@ -96,13 +96,14 @@ public sealed partial class ReverseProxyTests
     [Fact]
     public async Task Request_that_a_node_may_have_carried_out_is_not_repeated()
     {
-        await using var node = await StubNode.StartAsync();
-        await using var proxy = await ProxyAsync($"server {node.Authority};");
+        await using var first = await StubNode.StartAsync();
+        await using var second = await StubNode.StartAsync();
+        await using var proxy = await ProxyAsync($"server {first.Authority}; server {second.Authority};", BePatient);
         using var browser = Browser(proxy);
 
         using var response = await browser.PostAsync(new Uri(StubNode.CrashPath, UriKind.Relative), null);
 
-        Assert.Equal((HttpStatusCode.BadGateway, 1), (response.StatusCode, node.Requests));
+        Assert.Equal((HttpStatusCode.BadGateway, 1), (response.StatusCode, first.Requests + second.Requests));
     }
 
     /// <summary>On a busy machine, a slow health check would pass for a frozen node.</summary>

@@ -94,21 +94,6 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         }
     }
 
-    [Fact]
-    public async Task Duplicate_record_fails_only_its_own_actor()
-    {
-        await using var node = await TestNode.StartAsync(Open(_own.ConnectionString));
-        await node.AddAsync("taken", 1);
-        await using (var connection = node.Database.Connect())
-        {
-            await connection.ExecuteAsync("INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted) SELECT persistence_id, sequence_number + 1, created, message, manifest, identifier, 'other', false FROM journal WHERE persistence_id = 'subscription-taken'");
-        }
-
-        node.Region.Tell(new TestNode.Add("taken", 1));
-        Assert.All(await Task.WhenAll(Enumerable.Range(0, 30).Select(i => node.AddAsync($"{i}", 1))), count => Assert.Equal(1, count));
-        await Eventually.TrueAsync(() => TestNode.Failed.ContainsKey((node.System, "taken")), "the one whose record was there is told");
-    }
-
     [Theory]
     [InlineData('x', 2048)]
     // This record is oversized only once its quotes are escaped.
@@ -119,16 +104,17 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         try
         {
             // Connections keep the value that they were opened with, so use a separate pool.
-            await using var node = await TestNode.StartAsync(Open($"{_own.ConnectionString};Application Name=small"));
-            await node.AddAsync("large", 1);
-            node.Region.Tell(new TestNode.Add("large", 1, new string(content, kibibytes * 1024)));
-            Assert.All(await Task.WhenAll(Enumerable.Range(0, 30).Select(i => node.AddAsync($"{i}", 1))), count => Assert.Equal(1, count));
-            await Eventually.TrueAsync(() => TestNode.Failed.ContainsKey((node.System, "large")), "the one whose record is too large is told");
+            var database = Open($"{_own.ConnectionString};Application Name=small");
+            await using var node = await TestNode.StartAsync(database, SharedBatch.OneWriter);
+            var fitting = new TestNode.Add("fits", 1, new string('x', 1000 * 1024));
+            Assert.Equal(1, await node.Region.Ask<int>(fitting, TimeSpan.FromSeconds(30)));
+
+            var large = new Persistent(new string(content, kibibytes * 1024), 1, "large", writerGuid: "writer");
+            var failure = SharedBatch.AssertFailsAlone(node.System, database.WriteGate, large);
+
             // The record was never sent, so the outcome does not depend on how the server ends the connection.
-            Assert.IsType<StatementTooLargeException>(TestNode.Failed[(node.System, "large")]);
-            Assert.Contains("max_allowed_packet", DatabaseFault.Describe(TestNode.Failed[(node.System, "large")]), StringComparison.Ordinal);
-            Assert.Equal(1, await node.Region.Ask<int>(new TestNode.Add("fits", 1, new string('x', 1000 * 1024)), TimeSpan.FromSeconds(30)));
-            Assert.DoesNotContain(TestNode.Failed.Keys, failed => failed.System == node.System && failed.Id != "large");
+            Assert.IsType<StatementTooLargeException>(failure);
+            Assert.Contains("max_allowed_packet", DatabaseFault.Describe(failure), StringComparison.Ordinal);
         }
         finally
         {

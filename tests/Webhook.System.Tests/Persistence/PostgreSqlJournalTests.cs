@@ -182,7 +182,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
 
         var most = await _database.ReadAsync(
             connection => connection.ExecuteAsync<long>("SELECT max(saves) FROM concurrent_saves"));
-        Assert.InRange(most, 1, PreparedSnapshotStore.ConcurrencyLimit);
+        Assert.InRange(most, 1, 4);
     }
 
     [Fact]

@@ -42,12 +42,21 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
     [Fact]
     public async Task Startup_on_existing_tables_is_not_blocked_by_a_running_backup()
     {
-        var database = await NewAsync();
-        await DatabaseSchema.CreateAsync(database, []);
-        await using var backup = database.Connect();
+        var own = await postgres.NewDatabaseAsync();
+        await SchemaCreationService.CreateAsync(Open(own), CancellationToken.None);
+        // The server would end an idle transaction on one of the node's own connections, and release its locks.
+        await using var backup = new NpgsqlConnection(own.ConnectionString);
+        await backup.OpenAsync();
         await using var reading = await backup.BeginTransactionAsync();
-        await backup.ExecuteAsync("LOCK TABLE journal, snapshot, tags IN ACCESS SHARE MODE");
-        await DatabaseSchema.CreateAsync(database, []).WaitAsync(TimeSpan.FromSeconds(10));
+        await using var command = new NpgsqlCommand(
+            "SELECT string_agg(tablename, ', ') FROM pg_tables WHERE schemaname = 'public'", backup);
+        command.CommandText = $"LOCK TABLE {await command.ExecuteScalarAsync()} IN ACCESS SHARE MODE";
+        await command.ExecuteNonQueryAsync();
+
+        await SchemaCreationService.CreateAsync(Open(own), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+
+        // This fails if the locks were lost meanwhile.
+        await reading.CommitAsync();
     }
 
     [Fact]

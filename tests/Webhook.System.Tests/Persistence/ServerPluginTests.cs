@@ -3,6 +3,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Persistence;
 
 /// <summary>The plugins on a PostgreSQL server.</summary>
+[Trait("Category", "Gate")]
 public sealed class PostgreSqlPluginTests(SharedPostgres postgres) : LibraryTablesSpec, IDisposable, IClassFixture<SharedPostgres>
 {
     public void Dispose() => PostgresPools.ClearUnlessKept();
@@ -15,6 +16,7 @@ public sealed class PostgreSqlPluginTests(SharedPostgres postgres) : LibraryTabl
 }
 
 /// <summary>The plugins on a MariaDB or MySQL server.</summary>
+[Trait("Category", "Gate")]
 public sealed class MySqlPluginTests(SharedMariaDb mariaDb) : PluginSpec, IClassFixture<SharedMariaDb>
 {
     protected override async Task<Database> NewDatabaseAsync()

@@ -54,6 +54,7 @@ public sealed class TimelineGuardTests : IAsyncLifetime
     [Fact]
     public async Task A_pooler_that_switches_to_the_old_primary_is_noticed_on_connections_that_stay_open()
     {
+        using var pools = PostgresPools.Keep();
         await using var pooler = await PgBouncer.StartAsync(_first.Database, PoolMode.Transaction, connections: 1);
         var database = Open($"{pooler.Database.ConnectionString};Command Timeout=4;Maximum Pool Size=1");
         await _first.FailOverToAsync(_second, TimeSpan.Zero);
@@ -68,6 +69,7 @@ public sealed class TimelineGuardTests : IAsyncLifetime
     public async Task Connections_to_the_old_primary_are_not_pooled_so_that_a_single_host_name_is_resolved_again()
     {
         const string query = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'guarded'";
+        using var pools = PostgresPools.Keep();
         var database = Open($"{_first.ConnectionString};Command Timeout=4;Application Name=guarded");
         await _first.FailOverToAsync(_second, TimeSpan.Zero);
         await InsertAsync(database, 1);
@@ -75,7 +77,9 @@ public sealed class TimelineGuardTests : IAsyncLifetime
         await _first.SwapDataAsync(_second);
         await AssertFencedAsync(() => InsertAsync(database, 2));
         var observer = Open(_first.ConnectionString);
-        await Eventually.TrueAsync(async () => await observer.ReadAsync(connection => connection.ExecuteAsync<long>(query)) == 0, "the connections are closed");
+        await Eventually.TrueAsync(
+            async () => await observer.ReadAsync(connection => connection.ExecuteAsync<long>(query)) == 0,
+            "the connections are closed");
     }
 
     [Fact]

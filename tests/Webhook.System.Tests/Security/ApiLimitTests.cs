@@ -53,7 +53,7 @@ public sealed class ApiLimitTests(SharedNode shared) : IClassFixture<SharedNode>
 
         async Task<HashSet<HttpStatusCode>> StatusesAsync(string path) =>
         [
-            .. await Task.WhenAll(Enumerable.Range(0, ApiLimits.AnonymousBurst).Select(async _ =>
+            .. await Task.WhenAll(Enumerable.Range(0, 100).Select(async _ =>
             {
                 using var response = await node.Http.GetAsync(new Uri(path, UriKind.Relative));
                 return response.StatusCode;
@@ -66,7 +66,7 @@ public sealed class ApiLimitTests(SharedNode shared) : IClassFixture<SharedNode>
     {
         using var limiter = new RequestLimiter();
         var work = new TaskCompletionSource();
-        var inFlight = Enumerable.Range(0, ApiLimits.MaxConcurrency)
+        var inFlight = Enumerable.Range(0, 512)
             .Select(_ => limiter.InvokeAsync(Caller("a"), _ => work.Task)).ToList();
         Assert.DoesNotContain(inFlight, request => request.IsCompleted);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await GetStatusAsync(limiter, Caller("a")));
@@ -77,22 +77,25 @@ public sealed class ApiLimitTests(SharedNode shared) : IClassFixture<SharedNode>
         Assert.Equal(HttpStatusCode.OK, await GetStatusAsync(limiter, Caller("a")));
     }
 
-    [Fact]
-    public async Task Anonymous_callers_are_limited_per_IPv4_address_or_IPv6_prefix()
+    [Theory]
+    [InlineData("192.0.2.1", "::ffff:192.0.2.1", "192.0.2.2")]
+    [InlineData("::ffff:192.0.2.1", "::ffff:192.0.2.1", "::ffff:192.0.2.2")]
+    [InlineData("2001:db8:1:2::1", "2001:db8:1:2:ffff::2", "2001:db8:1:3::1")]
+    public async Task Anonymous_callers_are_limited_per_IPv4_address_or_IPv6_prefix(string client, string same, string other)
     {
         using var limiter = new RequestLimiter();
         var watch = Stopwatch.StartNew();
         var admitted = 0;
-        while (admitted < 10_000 && await IsAdmittedAsync($"2001:db8:1:2:{admitted % 16:x}fff::{admitted:x}"))
+        while (admitted < 10_000 && await IsAdmittedAsync(admitted % 2 == 0 ? client : same))
         {
             admitted++;
         }
 
-        Assert.True(await IsAdmittedAsync("2001:db8:1:3::1"));
+        Assert.True(await IsAdmittedAsync(other));
 
         // The bucket refills on the real clock while it is being emptied.
-        var refilled = (int)Math.Ceiling(watch.Elapsed.TotalSeconds) * ApiLimits.AnonymousRequestsPerSecond;
-        Assert.InRange(admitted, ApiLimits.AnonymousBurst, ApiLimits.AnonymousBurst + refilled);
+        var refilled = (int)Math.Ceiling(watch.Elapsed.TotalSeconds) * 10;
+        Assert.InRange(admitted, 100, 100 + refilled);
 
         async Task<bool> IsAdmittedAsync(string address) => await GetStatusAsync(limiter, Stranger(address)) == HttpStatusCode.OK;
     }

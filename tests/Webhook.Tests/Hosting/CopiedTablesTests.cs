@@ -16,6 +16,7 @@ public sealed class CopiedTablesTests
         var tables = await database.ReadAsync(connection => connection.QueryToListAsync<string>(
             "SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT LIKE 'sqlite%'"));
 
-        Assert.Equal(tables.Order(), DatabaseCopy.Copied.Select(table => table.Name).Concat(DatabaseCopy.LeftOut).Order());
+        string[] leftOut = ["tags", "webhook_keys", "webhook_members", "webhook_probe", "webhook_epoch", "webhook_totals"];
+        Assert.Equal(tables.Order(), DatabaseCopy.Copied.Select(table => table.Name).Concat(leftOut).Order());
     }
 }

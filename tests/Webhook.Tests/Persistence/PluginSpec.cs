@@ -132,17 +132,45 @@ public abstract class PluginSpec : IAsyncLifetime
     [Fact]
     public async Task Record_with_a_missing_predecessor_fails_without_affecting_other_actors()
     {
-        await StartAsync();
+        var system = await StartAsync(SharedBatch.OneWriter);
         const string gapless = "subscription-a";
         Write(gapless, 1, 2);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => Task.Run(() => _journal.Tell(
-            new WriteMessages([Atomic(Record(i == 7 ? 4 : 1, id: i == 7 ? gapless : $"subscription-{i}"))], _probe.Ref, Instance)))));
-        var answers = _probe.ReceiveN(40, Timeout);
-        Assert.IsType<MissingRecordException>(Assert.Single(answers.OfType<WriteMessageFailure>()).Cause);
-        Assert.Equal(19, answers.OfType<WriteMessageSuccess>().Count());
+        Assert.IsType<MissingRecordException>(SharedBatch.AssertFailsAlone(system, _database.WriteGate, Record(4, id: gapless)));
         Write(gapless, 3, 5);
         // Actors without the gapless prefix may skip sequence numbers.
         Write(Id, 7, 7);
+    }
+
+    [Fact]
+    public async Task Duplicate_record_fails_only_its_own_actor()
+    {
+        var system = await StartAsync(SharedBatch.OneWriter);
+        Write(Id, 1, 1);
+        SharedBatch.AssertFailsAlone(system, _database.WriteGate, new Persistent("duplicate", 1, Id, writerGuid: "other"));
+        Assert.Equal("event-1", Assert.Single(Replay().Records).Payload);
+    }
+
+    [Fact]
+    public async Task Closed_write_gate_lets_no_record_be_written_and_no_snapshot_be_saved_or_deleted()
+    {
+        await StartAsync();
+        Write(Id, 1, 3);
+        Save(1, "one");
+        Save(2, "two");
+
+        _database.WriteGate.Close();
+
+        _journal.Tell(new WriteMessages([Atomic(Record(4))], _probe.Ref, Instance));
+        Assert.IsType<WriteGateException>(Assert.Single(_probe.ReceiveN(2, Timeout).OfType<WriteMessageFailure>()).Cause);
+        AssertReplays(3, [1, 2, 3]);
+
+        _snapshots.Tell(new SaveSnapshot(new SnapshotMetadata(Id, 3, DateTime.UtcNow), "three"), _probe.Ref);
+        Assert.IsType<WriteGateException>(_probe.ExpectMsg<SaveSnapshotFailure>(Timeout).Cause.GetBaseException());
+        Assert.Equal((2, "two"), Load(SnapshotSelectionCriteria.Latest));
+
+        _snapshots.Tell(new DeleteSnapshots(Id, new SnapshotSelectionCriteria(1)), _probe.Ref);
+        Assert.IsType<WriteGateException>(_probe.ExpectMsg<DeleteSnapshotsFailure>(Timeout).Cause.GetBaseException());
+        Assert.Equal((1, "one"), Load(new SnapshotSelectionCriteria(1)));
     }
 
     [Fact]

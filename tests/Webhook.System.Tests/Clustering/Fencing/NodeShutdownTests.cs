@@ -3,6 +3,8 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Util;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Ingestion;
@@ -17,7 +19,9 @@ public sealed class NodeShutdownTests
     public async Task Host_shutdown_timeout_covers_all_coordinated_shutdown_phases()
     {
         await using var node = await ApiNode.StartAsync();
-        Assert.InRange(CoordinatedShutdown.Get(node.System).TotalTimeout, TimeSpan.FromSeconds(30), NetworkSetup.ShutdownTimeout);
+        var timeout = node.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+        Assert.Equal(TimeSpan.FromSeconds(90), timeout);
+        Assert.InRange(CoordinatedShutdown.Get(node.System).TotalTimeout, TimeSpan.FromSeconds(30), timeout);
     }
 
     [Fact]

@@ -89,17 +89,27 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         await SendAsync("-1", "ann");
         await _node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 1, "it is delivered");
         var month = (await _node.GetAsync($"/v1/subscriptions/{Id}/events/-1")).GetProperty("accepted_at").GetDateTimeOffset();
-        using var page = await _node.Http.GetAsync(new Uri($"/subscriptions/{Id}/statement/{month.Year}/{month.Month}", UriKind.Relative));
+        using var page = await _node.Http.GetAsync(
+            new Uri($"/subscriptions/{Id}/statement/{month.Year}/{month.Month}", UriKind.Relative));
         var bytes = await page.Content.ReadAsByteArrayAsync();
         Assert.Equal(Encoding.UTF8.GetPreamble(), bytes[..3]);
-        Assert.Equal(("text/csv", "attachment", $"statement-{Id}.csv"), (page.Content.Headers.ContentType?.MediaType, page.Content.Headers.ContentDisposition?.DispositionType, page.Content.Headers.ContentDisposition?.FileName));
+        Assert.Equal("text/csv", page.Content.Headers.ContentType?.MediaType);
+        var disposition = page.Content.Headers.ContentDisposition;
+        Assert.Equal(("attachment", $"statement-{Id}.csv"), (disposition?.DispositionType, disposition?.FileName));
         var text = Encoding.UTF8.GetString(bytes[3..]);
-        Assert.Matches("^number,event id,accepted \\(UTC\\),delivered \\(UTC\\),state\r\n1,\"=\"\"-1\"\"\",\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d,\\d{4}-\\d\\d-\\d\\d \\d\\d:\\d\\d:\\d\\d,delivered\r\n$", text);
+        const string time = @"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d";
+        Assert.Matches(
+            $"^number,event id,accepted \\(UTC\\),delivered \\(UTC\\),state\r\n1,\"=\"\"-1\"\"\",{time},{time},delivered\r\n$",
+            text);
         Assert.Equal(text, (await ReadAsync()).TrimStart('\uFEFF'));
+        var (code, output, _) = await CommandRunner.RunAsync("event", "statement", Id, "--url", $"{_node.Http.BaseAddress}");
+        Assert.Equal((0, text.ReplaceLineEndings()), (code, output.TrimStart('\uFEFF').ReplaceLineEndings()));
 
-        var (status, problem) = await _node.CallAsync(HttpMethod.Get, $"/v1/subscriptions/{Id}/statement?since=2026-03-02T00:00:00Z&until=2026-03-01T00:00:00Z");
+        var (status, problem) = await _node.CallAsync(
+            HttpMethod.Get, $"/v1/subscriptions/{Id}/statement?since=2026-03-02T00:00:00Z&until=2026-03-01T00:00:00Z");
         Assert.Equal((HttpStatusCode.UnprocessableEntity, "until"), (status, problem.GetProperty("field").GetString()));
-        Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Get, "/v1/subscriptions/nobody/statement")).Status);
+        Assert.Equal(
+            HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Get, "/v1/subscriptions/nobody/statement")).Status);
     }
 
     private Task<JsonElement> SendAsync(string eventId, string learner) => _node.OkAsync(

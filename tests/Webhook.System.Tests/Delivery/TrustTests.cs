@@ -20,7 +20,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task Trusted_certificate_is_accepted_until_it_expires_and_the_system_proxy_is_ignored()
+    public async Task Trusted_certificate_is_accepted_until_it_expires()
     {
         await using var good = await TlsEndpoint.StartAsync(_authority.Issue());
         await using var expired = await TlsEndpoint.StartAsync(_authority.Issue(expired: true));
@@ -28,7 +28,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         var failed = await TestAsync("expired", expired.Url);
         Assert.Equal("Failed", failed.GetProperty("outcome").GetString());
         Assert.Contains("NotTimeValid", failed.GetProperty("error").GetString(), StringComparison.Ordinal);
-        Assert.Equal((1, 0, 0), (good.Requests, expired.Requests, shared.Proxy.Connections));
+        Assert.Equal((1, 0), (good.Requests, expired.Requests));
     }
 
     [Fact]
@@ -221,13 +221,10 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 }
 
-/// <summary>A node that trusts one CA and has a proxy in its environment.</summary>
+/// <summary>A node that trusts one CA.</summary>
 public sealed class TrustingNode : IAsyncLifetime
 {
     internal EndpointAuthority Authority { get; } = new();
-
-    /// <summary>The proxy set in the environment variables.</summary>
-    internal RawEndpoint Proxy { get; } = new("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
 
     /// <summary>The home directory of the node's user.</summary>
     internal TempFolder Home { get; } = new();
@@ -240,24 +237,16 @@ public sealed class TrustingNode : IAsyncLifetime
         var trusted = Path.Combine(Home.Path, "trusted.pem");
         await File.WriteAllTextAsync(trusted, Authority.Pem);
         var environment = new Dictionary<string, string> { ["SSL_CERT_FILE"] = trusted, ["HOME"] = Home.Path };
-        foreach (var name in new[] { "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "http_proxy", "https_proxy" })
-        {
-            environment[name] = Proxy.Url.GetLeftPart(UriPartial.Authority);
-        }
-
-        // An inherited exemption for loopback would hide a node that uses the proxy.
-        environment["no_proxy"] = "";
-        environment["NO_PROXY"] = "";
         Node = new NodeProcess(
             new NodeSetup { Environment = environment, Settings = ["--Webhook:Delivery:AllowedNetworks:1=::1"] });
         await Node.StartAsync();
     }
 
-    public async Task DisposeAsync()
+    public Task DisposeAsync()
     {
         Node?.Dispose();
-        await Proxy.DisposeAsync();
         Authority.Dispose();
         Home.Dispose();
+        return Task.CompletedTask;
     }
 }

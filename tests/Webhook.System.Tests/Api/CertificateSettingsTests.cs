@@ -7,6 +7,7 @@ namespace Webhook.Tests.Api;
 public sealed class CertificateSettingsTests
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Certificate_from_a_pfx_file_is_used_and_restored_from_an_export_and_its_key_is_shown_nowhere()
     {
         using var folder = new TempFolder();

@@ -102,6 +102,7 @@ public sealed class FilterApiTests(SharedNode shared)
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
+    [Trait("Category", "Gate")]
     public async Task Filtered_events_are_counted_erased_and_expire_but_stay_in_the_statement(string provider)
     {
         using var folder = new TempFolder();

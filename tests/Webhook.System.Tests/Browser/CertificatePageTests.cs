@@ -8,6 +8,7 @@ namespace Webhook.Tests.Browser;
 public sealed class CertificatePageTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_customer_uploads_a_pfx_file_and_cannot_take_it_to_another_host()
     {
         var root = TestCertificate.Create("Example Root CA, O=Example Ltd", isCa: true, days: 900);

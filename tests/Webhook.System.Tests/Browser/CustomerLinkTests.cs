@@ -9,6 +9,7 @@ namespace Webhook.Tests.Browser;
 public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_link_grants_customer_access_to_one_subscription_until_it_is_recreated()
     {
         await Customers.CreateAsync("linked-1", Endpoint.UrlOf("well"));

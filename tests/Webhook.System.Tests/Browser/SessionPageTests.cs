@@ -106,6 +106,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_portal_link_with_trailing_punctuation_works_on_any_node_until_revoked()
     {
         await Customers.CreateAsync("moved-1", Endpoint.UrlOf("well"));

@@ -12,6 +12,7 @@ public sealed class DeliveryOffTests(SharedPostgres postgres, Chromium chromium)
     private const string Discovery = "--Webhook:Cluster:Discovery=Database";
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_node_with_delivery_off_sends_nothing_says_so_and_leaves_the_queue_to_the_next_node()
     {
         using var folder = new TempFolder();

@@ -13,6 +13,7 @@ namespace Webhook.Tests.Clustering;
 public sealed class SilentFaultTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Node_that_loses_only_the_database_says_why_it_is_not_ready_and_leaves_its_subscriptions_to_the_other()
     {
         Linux.Require("socket filters");

@@ -142,6 +142,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Missing_intermediate_certificate_is_reported_and_not_downloaded()
     {
         using var intermediate = new EndpointAuthority(_authority);
@@ -158,6 +159,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Untrusted_remoting_certificate_triggers_no_downloads()
     {
         using var folder = new TempFolder();

@@ -104,6 +104,7 @@ public sealed partial class ReverseProxyTests
     [Theory]
     [InlineData]
     [InlineData("--Webhook:Http:TrustedProxies:0=10.0.0.0/8")]
+    [Trait("Category", "Gate")]
     public async Task Untrusted_client_cannot_spoof_its_IP_address(params string[] settings)
     {
         await using var node = await ApiNode.StartAsync([.. KeyedNode.Keys, .. settings]);
@@ -219,6 +220,7 @@ public sealed partial class ReverseProxyTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Health_check_grants_no_access_and_keeps_the_status_of_an_outage()
     {
         await using var node = await StartAsync("127.0.0.0/8");

@@ -331,6 +331,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Emails_include_responses_and_grant_portal_access_only_after_verification()
     {
         await using var server = await EximServer.StartAsync();

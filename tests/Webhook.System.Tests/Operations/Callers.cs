@@ -1,7 +1,6 @@
 using System.Security.Claims;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
-using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Operations;

@@ -130,6 +130,7 @@ public sealed class SqliteRewriteTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Erasure_reports_a_failed_rewrite_and_succeeds_once_the_file_is_free()
     {
         await using var node = await ApiNode.StartAsync();

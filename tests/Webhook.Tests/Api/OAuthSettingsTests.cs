@@ -12,6 +12,7 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
 
     [Fact]
     [SystemTest]
+    [Trait("Category", "Gate")]
     public async Task Events_and_tests_carry_a_token_and_the_client_secret_is_shown_nowhere()
     {
         using var provider = await OpenIdProvider.StartAsync();

@@ -124,6 +124,7 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
 
     [Fact]
     [SystemTest]
+    [Trait("Category", "Gate")]
     public async Task Environment_variables_of_ASP_NET_Core_neither_trust_forwarded_headers_nor_add_a_listener()
     {
         var port = Ports.Free();

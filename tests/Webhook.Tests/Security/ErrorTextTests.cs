@@ -42,6 +42,7 @@ public sealed class ErrorTextTests : IDisposable
     [InlineData(Outcome.TransformationFailed, ErrorKind.Other, false)]
     [InlineData(Outcome.TransformationFailed, ErrorKind.Other, true)]
     [InlineData(Outcome.Failed, ErrorKind.WrongAuthorization, false)]
+    [Trait("Category", "Gate")]
     public async Task Stored_error_that_quotes_a_learner_is_hidden_from_readers_and_erased(
         Outcome outcome, ErrorKind kind, bool isDropped)
     {

@@ -8,6 +8,7 @@ namespace Webhook.Tests.Cli.Recovery;
 public sealed class RecoveryErasureTests
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Learners_are_erased_only_where_they_were_found_and_their_rejections_everywhere()
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);

@@ -16,6 +16,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
     [Theory]
     [InlineData(ColorScheme.Light)]
     [InlineData(ColorScheme.Dark)]
+    [Trait("Category", "Gate")]
     public async Task An_address_can_be_verified_only_once_the_portal_is_open_in_the_same_browser(ColorScheme theme)
     {
         var id = $"contact-{theme}";

@@ -21,6 +21,7 @@ public sealed class AddressSpellingTests
 
     [Theory]
     [MemberData(nameof(Providers))]
+    [Trait("Category", "Gate")]
     public async Task Another_spelling_finds_and_erases_payloads_and_the_hashes_of_summaries_and_rejections(string provider)
     {
         var database = provider == DatabaseProvider.Sqlite ? null : await EmptyDatabase.CreateOnServerAsync(provider);

@@ -17,6 +17,7 @@ public sealed class RejectionFlushTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task An_erasure_includes_the_rejections_that_another_node_has_not_stored_yet()
     {
         const string discovery = "--Webhook:Cluster:Discovery=Database";

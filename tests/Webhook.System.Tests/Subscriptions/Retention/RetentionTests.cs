@@ -24,6 +24,7 @@ public sealed class RetentionTests : IDisposable
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
+    [Trait("Category", "Gate")]
     public async Task Only_finished_events_payloads_are_deleted_within_a_day_of_expiry(string provider)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId.StartsWith("stuck", StringComparison.Ordinal) ? 422 : 200);
@@ -158,6 +159,7 @@ public sealed class RetentionTests : IDisposable
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
+    [Trait("Category", "Gate")]
     public async Task Erased_learner_is_gone_from_the_database_and_other_learners_are_unaffected(string provider)
     {
         // The endpoint echoes the request, so that the attempt contains the payload too.
@@ -195,6 +197,7 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Erasure_finds_an_old_queued_event_regardless_of_how_many_events_followed_it()
     {
         await using var node = await StartAsync(DatabaseProvider.Sqlite);

@@ -24,6 +24,7 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
 
     [Fact]
     [SystemTest]
+    [Trait("Category", "Gate")]
     public async Task An_email_address_finds_each_result_with_its_cause_until_the_learner_is_erased()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(

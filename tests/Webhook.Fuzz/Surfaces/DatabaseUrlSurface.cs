@@ -11,6 +11,9 @@ internal sealed class DatabaseUrlSurface : Surface
     {
         var text = Encoding.UTF8.GetString(input);
         _ = Convert(text);
+
+        // .NET's connection string builder drops a final line feed, like the one that ends a password file.
+        text = text.TrimEnd('\n');
         if (text.Length > 0 && Convert($"postgres://relay:{Uri.EscapeDataString(text)}@db.example/lessons") is { } settings)
         {
             Promise(settings.Count == 4 && (string)settings["Password"] == text, "A password is unchanged, and adds no setting.");

@@ -94,10 +94,17 @@ internal static class ExpressionChecks
         }
 
         var body = TransformationPreview.ParseJson(transformed.Body);
-        return FindNulls(body).Distinct(StringComparer.Ordinal).ToList() is { Count: > 0 } names
-            ? $"For events that have only the required fields, the transformation sends null as {string.Join(", ", names)}. If "
-                + "the endpoint does not accept null, add a default, such as score_percent || `0`."
-            : null;
+        var names = FindNulls(body).Distinct(StringComparer.Ordinal).ToList();
+        if (names.Count == 0)
+        {
+            return null;
+        }
+
+        // The linter cannot know whether a custom field is text.
+        var mayAddText = expression.Contains('+') && expression.Contains("custom_fields", StringComparison.Ordinal);
+        return $"For events that have only the required fields, the transformation sends null as {string.Join(", ", names)}. If "
+            + "the endpoint does not accept null, add a default, such as score_percent || `0`."
+            + (mayAddText ? " With text, + always gives null; use join() instead." : "");
     }
 
     /// <summary>Returns the names of properties that are null or contain a null array item.</summary>

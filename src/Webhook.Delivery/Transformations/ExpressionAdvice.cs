@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Webhook.Domain;
 
@@ -21,6 +22,10 @@ internal static partial class ExpressionAdvice
     private static readonly Mistake Hyphen = new(
         @"(?<=custom_fields\.)(?>\w+(?:-\w+)+)(?![.(])", name => $"\"{name}\"",
         "A hyphen is read as a minus sign. Put a name with a hyphen in double quotes.");
+
+    private static readonly Mistake HugeIndex = new(
+        @"(?<!\w)[0-9]{10,}", index => int.TryParse(index.Value, CultureInfo.InvariantCulture, out _) ? index.Value : "999999999",
+        "An index or a slice's bound beyond 2,147,483,647 is read as 0.");
 
     /// <summary>Each correction is applied to the result of the previous corrections.</summary>
     private static readonly Mistake[] Mistakes =
@@ -87,6 +92,11 @@ internal static partial class ExpressionAdvice
 
         if (IsValid(expression))
         {
+            if (HugeIndex.IsIn(expression, out var smaller))
+            {
+                return $"{HugeIndex.Advice} Try: {smaller}";
+            }
+
             // A custom field such as cost-center is valid, as a subtraction.
             return Hyphen.IsIn(expression, out var quoted)
                 ? $"{Hyphen.Advice} Try: {quoted}"

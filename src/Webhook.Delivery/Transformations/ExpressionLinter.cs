@@ -144,7 +144,9 @@ internal sealed class ExpressionLinter(string text)
         }
 
         Array.ForEach(node.Operands, condition => Visit(condition, Shape.Unknown));
-        return Shape.Unknown;
+        return node.Inner is Slice && current.Kind == ValueKind.Text
+            ? new Shape(ValueKind.Text, ShortName(current) + node.Inner)
+            : Shape.Unknown;
     }
 
     private Shape VisitFunction(MeteredExpression node, Shape current)
@@ -173,7 +175,7 @@ internal sealed class ExpressionLinter(string text)
         if (symbol == "+" && operands.Length == 2)
         {
             Warn("+ adds only numbers, so with text the result is always null. Combine text with join(), as in "
-                + "join('', [user.name, ' completed ', lesson.title]), or convert it with to_number().");
+                + "join('', [user.name, ' scored ', to_string(score_percent)]). To calculate with text, use to_number().");
         }
         else
         {

@@ -17,7 +17,7 @@ internal sealed class Slice(int? start, int? stop, int step, WorkMeter meter) : 
         _ => JmesPathArgument.Null,
     };
 
-    protected override string Format() => $"[{start}:{stop}:{step}]";
+    protected override string Format() => step == 1 ? $"[{start}:{stop}]" : $"[{start}:{stop}:{step}]";
 
     private JmesPathArgument Select(JArray items)
     {

@@ -74,6 +74,18 @@ internal static partial class TextFunctions
 
     public sealed class Join(WorkMeter meter) : JoinFunction
     {
+        public override void Validate(params JmesPathFunctionArgument[] args)
+        {
+            if (args[1].Token is JArray items && items.Any(item => item.Type != JTokenType.String))
+            {
+                throw new TransformationException(
+                    "The function join combines only text. Convert a number with to_string(), and give an optional or custom "
+                    + "field a default, as in user.ext_uid || ''.");
+            }
+
+            base.Validate(args);
+        }
+
         public override JToken Execute(params JmesPathFunctionArgument[] args)
         {
             meter.Charge((long)args[0].Token.Value<string>()!.Length * ((JArray)args[1].Token).Count);

@@ -195,6 +195,8 @@ public class ExpressionAdviceTests
     [InlineData("user.{id: id, mail: e_mail}", "user.email?")]
     [InlineData("{source: \"academy\"}", "'academy'")]
     [InlineData("{passed: true}", "`true`")]
+    [InlineData("{code: user.name[:1] + lesson.title[:3]}", "join(")]
+    [InlineData("{rest: user.name[3:9999999999]}", "[3:999999999]")]
     [InlineData("{next: lesson.id * `2`}", "to_number(")]
     [InlineData("{duration: completed_at - started_at}", "Dates")]
     [InlineData("{first name: user.name}", "Try: {\"first name\": user.name}")]
@@ -207,6 +209,7 @@ public class ExpressionAdviceTests
     [InlineData("merge(@, {source: 'academy'})")]
     [InlineData("{tags: map(&{name: name}, user.custom_fields.tags || `[]`), fields: user.custom_fields.*}")]
     [InlineData("[{id: user.id}][0].id")]
+    [InlineData("[user.name[:2147483647], `9999999999`, '9999999999']")]
     public void Correct_transformation_gets_no_advice(string transformation)
     {
         TransformationExpression.Parse(transformation);

@@ -1,7 +1,6 @@
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Delivery.Transformations;
-using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Tests.Delivery.Transformations;
 
@@ -30,6 +29,13 @@ public sealed class ExpressionChecksTests
         Assert.Contains("join(", warning, StringComparison.Ordinal);
         Assert.DoesNotContain("default", warning, StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData("{text: user.custom_fields.First + user.custom_fields.Last}", "join(")]
+    [InlineData("{text: join('', ['Score: ', score_percent])}", "to_string(")]
+    [InlineData("{text: join(' ', [user.custom_fields.First, user.custom_fields.Last])}", "|| ''")]
+    public void Each_mistake_in_building_a_text_gets_its_correction(string transformation, string correction) =>
+        Assert.Contains(correction, Save(SettingsChange.None with { Transformation = transformation }), StringComparison.Ordinal);
 
     private static async Task CheckAsync(IEnumerable<int> cases)
     {

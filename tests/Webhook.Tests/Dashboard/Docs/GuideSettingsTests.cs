@@ -18,7 +18,7 @@ public sealed class GuideSettingsTests
         Assert.All(phrases.Keys, phrase => Assert.DoesNotContain($" {phrase}", guide, StringComparison.Ordinal));
         Assert.Contains("retried every 10 minutes", guide, StringComparison.Ordinal);
         Assert.Contains("gets 2 retries, 10 minutes apart", guide, StringComparison.Ordinal);
-        Assert.Contains("refuse it 3 times", guide, StringComparison.Ordinal);
+        Assert.Contains("refuse an event 3 times", guide, StringComparison.Ordinal);
         Assert.Contains("up to 2,500 events", guide, StringComparison.Ordinal);
         Assert.Contains("within 90 seconds", guide, StringComparison.Ordinal);
         Assert.Contains("| 10, 20 minutes |", guide, StringComparison.Ordinal);

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Security;
 
@@ -152,6 +153,39 @@ public sealed class SessionTests : IDisposable
         var nightShift = Session.Create(new KnownKey("night-shift", ApiRole.Operator, "mark"), now);
         Assert.Equal("ops", CustomerSession.GetKeyName(new ClaimsPrincipal([other, customer]), "customer-1"));
         Assert.Equal("night-shift", CustomerSession.GetKeyName(new ClaimsPrincipal([nightShift, other, customer]), "customer-1"));
+    }
+
+    [Fact]
+    public void Extended_session_stays_bound_to_the_contact_that_its_link_was_emailed_to()
+    {
+        var link = new CustomerLink("customer-1", 1, "ops") { Contact = "hash-of-the-contact" };
+        var now = _clock.GetUtcNow();
+        var extended = CustomerSession.Extend(CustomerSession.Create(link, now.AddDays(7), now), now.AddMinutes(10))!;
+        Assert.Equal(link, CustomerSession.GetLink(extended));
+    }
+
+    [Fact]
+    public async Task Customer_session_is_invalid_while_its_revocations_cannot_be_read()
+    {
+        Assert.Single(await LiveAsync(Customer("customer-1")));
+        await _folder.OpenDatabase().ExecuteAsync("ALTER TABLE webhook_links RENAME TO unreadable", []);
+        Assert.Empty(await LiveAsync(Customer("customer-2")));
+    }
+
+    [Fact]
+    public async Task Cookie_of_a_demoted_key_loses_its_former_role()
+    {
+        var demoted = new ApiKeyRing([new() { Name = "ops", Key = "operator-key-of-this-test", Role = ApiRole.Support }]);
+        var cookie = new CookieAuthenticationOptions();
+        var sessions = new SessionValidator(demoted, new SignInOptions(), _revocations, _clock);
+        SessionCookie.Configure(cookie, demoted, sessions, new EphemeralDataProtectionProvider());
+        var context = new CookieValidatePrincipalContext(
+            new DefaultHttpContext(), new AuthenticationScheme(Session.SchemeName, null, typeof(CookieAuthenticationHandler)),
+            cookie, new AuthenticationTicket(new ClaimsPrincipal(Operator()), Session.SchemeName));
+
+        await cookie.Events.ValidatePrincipal(context);
+
+        Assert.Equal("support", Assert.Single(context.Principal!.FindAll(ClaimTypes.Role)).Value, ignoreCase: true);
     }
 
     private ClaimsIdentity Operator() => Session.Create(Keys.Find("operator-key-of-this-test")!, _clock.GetUtcNow());

@@ -18,13 +18,13 @@ public sealed class RecoveryErasureTests
             await node.CreateSubscriptionAsync(id, "http://127.0.0.1:1/hook");
         }
 
-        await SendAsync("a", "ann");
-        await SendAsync("b", "ann");
-        await SendAsync("b", "ben");
-        await SendAsync("c", "kept");
-        await SendAsync("c", "ann", title: null);
-        await SendAsync("c", "kept", title: null);
-        await SendAsync("removed", "cem", title: null);
+        await SendAsync(node, "a", "ann");
+        await SendAsync(node, "b", "ann");
+        await SendAsync(node, "b", "ben");
+        await SendAsync(node, "c", "kept");
+        await SendAsync(node, "c", "ann", title: null);
+        await SendAsync(node, "c", "kept", title: null);
+        await SendAsync(node, "removed", "cem", title: null);
         await Eventually.TrueAsync(async () => await node.CountAsync("webhook_rejections") == 3, "the rejections are stored");
         await node.StopAsync();
         await node.ExecuteAsync("UPDATE webhook_rejections SET subscription = 'unknown' WHERE subscription = 'removed'");
@@ -40,20 +40,38 @@ public sealed class RecoveryErasureTests
         Assert.Equal(3, await node.CountAsync("webhook_audit WHERE detail LIKE '%searched only%'"));
         Assert.Equal(3, await node.CountAsync("webhook_audit WHERE detail LIKE 'events:%'"));
         Assert.Equal(1, await node.CountAsync("webhook_audit WHERE detail LIKE '%rejected events: 2'"));
+    }
 
-        async Task SendAsync(string subscription, string learner, string? title = "Fire Safety")
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task A_learner_who_has_only_rejections_is_erased()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("a", "http://127.0.0.1:1/hook");
+        await SendAsync(node, "a", "ann", title: null);
+        await Eventually.TrueAsync(async () => await node.CountAsync("webhook_rejections") == 1, "the rejection is stored");
+        await node.StopAsync();
+        var list = Path.Combine(node.Folder, "learners.txt");
+        await File.WriteAllTextAsync(list, "ann@example.com");
+
+        await node.RunAsync(0, "recover", "--erase", list);
+
+        Assert.Equal(0, await node.CountAsync("webhook_rejections"));
+    }
+
+    private static async Task SendAsync(StoredNode node, string subscription, string learner, string? title = "Fire Safety")
+    {
+        var payload = new
         {
-            var payload = new
-            {
-                user = new { id = learner, name = "A Learner", email = $"{learner}@example.com" },
-                lesson = new { id = "1", title },
-                completed_at = "2026-01-01T00:00:00Z",
-            };
-            using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/subscriptions/{subscription}/events");
-            request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid()}");
-            request.Content = new StringContent(JsonSerializer.Serialize(payload), Encoding.UTF8, "application/json");
-            using var response = await node.Api.SendAsync(request);
-            Assert.Equal(title is not null, response.IsSuccessStatusCode);
-        }
+            user = new { id = learner, name = "A Learner", email = $"{learner}@example.com" },
+            lesson = new { id = "1", title },
+            completed_at = "2026-01-01T00:00:00Z",
+        };
+        using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/subscriptions/{subscription}/events");
+        request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid()}");
+        request.Content = new StringContent(JsonSerializer.Serialize(payload), Encoding.UTF8, "application/json");
+        using var response = await node.Api.SendAsync(request);
+        Assert.Equal(title is not null, response.IsSuccessStatusCode);
     }
 }

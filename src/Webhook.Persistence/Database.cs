@@ -39,16 +39,18 @@ public sealed class Database
     private volatile Exception? _latestFailure;
 
     // "main" is set for the instance that serves as another instance's Reserved.
-    private Database(DatabaseEngine engine, DataOptions options, SqliteConnections? sqliteFile, Action guard, Database? main)
+    private Database(
+        DatabaseEngine engine, DataOptions options, SqliteConnections? sqliteFile, Action guard, TimeProvider clock,
+        Database? main)
     {
         var connectionString = options.ConnectionOptions.ConnectionString!;
         Engine = engine;
         Options = options;
         _guard = guard;
         _timeout = engine.GetTimeout(connectionString);
-        WriteGate = new WriteGate(TimeProvider.System, _timeout);
+        WriteGate = new WriteGate(clock, _timeout);
         _reserved = new(() =>
-            new Database(engine, options.UseConnectionString(engine.Reserve(connectionString)), sqliteFile, guard, this));
+            new Database(engine, options.UseConnectionString(engine.Reserve(connectionString)), sqliteFile, guard, clock, this));
         if (sqliteFile is not null)
         {
             _sqliteFile = sqliteFile;
@@ -141,16 +143,17 @@ public sealed class Database
     /// <param name="provider">One of <see cref="DatabaseProvider.All"/>.</param>
     /// <param name="connectionString">The configured connection string.</param>
     /// <param name="guard">Called before each statement. Throws if this process may no longer use the database.</param>
+    /// <param name="clock">Measures the write gate's lease.</param>
     /// <exception cref="DbException">The database cannot be opened.</exception>
     /// <exception cref="IOException">The directory cannot be created.</exception>
-    public static Database Open(string provider, string connectionString, Action? guard = null)
+    public static Database Open(string provider, string connectionString, Action? guard = null, TimeProvider? clock = null)
     {
         var engine = DatabaseEngine.Get(provider);
         var interceptor = engine.CreateInterceptor();
         var options = engine.Prepare(connectionString).UseInterceptor(interceptor);
         return new Database(
             engine, guard is null ? options : options.UseInterceptor(new StatementGuard(guard)), interceptor as SqliteConnections,
-            guard ?? (static () => { }), main: null);
+            guard ?? (static () => { }), clock ?? TimeProvider.System, main: null);
     }
 
     /// <summary>Creates <paramref name="table"/> if it is missing. Once the table is known to exist, no query is made.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Hosting;
 using Akka.Persistence;
+using Akka.Serialization;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.DependencyInjection;
@@ -174,6 +175,18 @@ public abstract class PluginSpec : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Snapshot_is_not_saved_if_the_write_gate_closes_while_it_is_being_prepared()
+    {
+        var system = (ExtendedActorSystem)await StartAsync();
+        system.Serialization.AddSerializationMap(typeof(Version), new GateClosingSerializer(system, _database.WriteGate));
+
+        _snapshots.Tell(new SaveSnapshot(new SnapshotMetadata(Id, 1, DateTime.UtcNow), new Version()), _probe.Ref);
+
+        Assert.IsType<WriteGateException>(_probe.ExpectMsg<SaveSnapshotFailure>(Timeout).Cause.GetBaseException());
+        Assert.Null(Load(SnapshotSelectionCriteria.Latest));
+    }
+
+    [Fact]
     public async Task Serialization_failure_rejects_only_its_own_atomic_write()
     {
         await StartAsync();
@@ -342,5 +355,20 @@ public abstract class PluginSpec : IAsyncLifetime
         }
 
         protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => probe.Tell("rejected");
+    }
+
+    private sealed class GateClosingSerializer(ExtendedActorSystem system, WriteGate gate) : Serializer(system)
+    {
+        public override int Identifier => 9_999;
+
+        public override bool IncludeManifest => false;
+
+        public override byte[] ToBinary(object obj)
+        {
+            gate.Close();
+            return [1];
+        }
+
+        public override object FromBinary(byte[] bytes, Type type) => throw new NotSupportedException();
     }
 }

@@ -20,10 +20,12 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
 
     private readonly TempFolder _folder = new();
     private readonly FakeTimeProvider _clock = new();
+    private readonly FakeTimeProvider _leaseClock = new();
     private readonly LogLines _lines = [];
     private readonly ILoggerFactory _logging;
     private readonly Database _database;
     private readonly MemberTable _table;
+    private readonly PeerTracker _tracker;
     private readonly ActorSystem _system = ActorSystem.Create(
         NetworkSetup.SystemName,
         """
@@ -35,12 +37,16 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         """);
     private ClusterJoinService? _join;
     private volatile bool _isReadOnly;
+    private volatile bool _isDatabaseSlow;
 
     public ClusterJoinServiceTests()
     {
         _logging = LoggerFactory.Create(logging => logging.SetMinimumLevel(LogLevel.Information).AddProvider(_lines));
-        _database = Database.Open(DatabaseProvider.Sqlite, $"Data Source={Path.Combine(_folder.Path, "webhook.db")}");
+        _database = Database.Open(
+            DatabaseProvider.Sqlite, $"Data Source={Path.Combine(_folder.Path, "webhook.db")}",
+            guard: () => _leaseClock.Advance(_isDatabaseSlow ? WriteGate.Lease : TimeSpan.Zero), _leaseClock);
         _table = new MemberTable(_database);
+        _tracker = new PeerTracker(_clock);
     }
 
     private Akka.Cluster.Cluster Cluster => Akka.Cluster.Cluster.Get(_system);
@@ -111,6 +117,51 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Heartbeat_that_takes_longer_than_the_lease_does_not_open_the_write_gate()
+    {
+        await JoinAsync();
+        _tracker.Add(new MemberId(B, Uid: 1), isOlder: false);
+        await UntilAsync(() => _tracker.ConfirmedAt is not null, "a heartbeat is confirmed");
+        Assert.True(_database.WriteGate.IsOpen);
+
+        _isDatabaseSlow = true;
+        _leaseClock.Advance(WriteGate.Lease);
+        for (var heartbeat = 0; heartbeat < 10; heartbeat++)
+        {
+            var previous = _tracker.ConfirmedAt;
+            await Eventually.TrueAsync(
+                () =>
+                {
+                    Assert.False(_database.WriteGate.IsOpen);
+                    _clock.Advance(TimeSpan.FromSeconds(0.5));
+                    return _tracker.ConfirmedAt != previous;
+                },
+                "a slow heartbeat is confirmed");
+        }
+
+        _isDatabaseSlow = false;
+        await UntilAsync(() => _database.WriteGate.IsOpen, "a quick heartbeat opens the gate");
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Silent_member_is_not_evicted_before_the_configured_StableAfter()
+    {
+        var stableAfter = TimeSpan.FromMinutes(1);
+        var silent = new MemberId(B, Uid: 1);
+        await JoinAsync(stableAfter);
+        await UntilAsync(() => _tracker.ConfirmedAt is not null, "a heartbeat is confirmed");
+
+        var failedAt = _clock.GetTimestamp();
+        _tracker.Add(silent, isOlder: false);
+        _tracker.SetReachable(silent, isReachable: false);
+        await UntilAsync(() => _tracker.FindMembersToDown().Contains(silent), "the member is marked");
+
+        Assert.InRange(_clock.GetElapsedTime(failedAt), stableAfter, TimeSpan.MaxValue);
+    }
+
+    [Fact]
     public async Task Time_in_which_the_database_was_read_only_does_not_count_against_its_members()
     {
         await _table.HeartbeatAsync(B, B);
@@ -160,21 +211,21 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     private Task<HealthCheckResult> CheckDatabaseAsync(ActorSystem system, CancellationToken cancellationToken) =>
         Task.FromResult(_isReadOnly ? HealthCheckResult.Unhealthy("read-only") : HealthCheckResult.Healthy());
 
-    private Task JoinAsync()
+    private Task JoinAsync(TimeSpan? stableAfter = null)
     {
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
+        options.Cluster.StableAfter = stableAfter ?? options.Cluster.StableAfter;
         var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
-        var tracker = new PeerTracker(_clock);
         var evidence = new HeartbeatEvidence();
         var watchdog = new HeartbeatWatchdog(
             () => Task.FromResult<IReadOnlyDictionary<string, NodeReport>>(new Dictionary<string, NodeReport>()), () => false,
-            options.Cluster, _database, tracker, evidence, _clock, _logging.CreateLogger<HeartbeatWatchdog>());
+            options.Cluster, _database, _tracker, evidence, _clock, _logging.CreateLogger<HeartbeatWatchdog>());
         var epoch = new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask);
         var calls = new MembershipCalls(_database, _clock, _logging.CreateLogger<MembershipCalls>());
         var downing = new MemberDowning(
-            options.Cluster, _table, tracker, _database, calls, _clock, _logging.CreateLogger<MemberDowning>());
+            options.Cluster, _table, _tracker, _database, calls, _clock, _logging.CreateLogger<MemberDowning>());
         var heartbeats = new HeartbeatLoop(
-            _table, tracker, evidence, watchdog, downing, _database, calls, losses, epoch, _clock,
+            _table, _tracker, evidence, watchdog, downing, _database, calls, losses, epoch, _clock,
             _logging.CreateLogger<HeartbeatLoop>());
         var rollCall = new RollCall(_clock, _logging.CreateLogger<RollCall>());
         var observer = new JoinObserver(

@@ -175,6 +175,8 @@ internal sealed class EximServer : IAsyncDisposable
                 local_parts = busy
           defer message = 421 closing the connection
                 local_parts = closing
+          accept local_parts = stalling
+                 delay = 1m
           accept
         text:
           deny message = no text for this one

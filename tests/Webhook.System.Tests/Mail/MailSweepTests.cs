@@ -232,6 +232,27 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
+    public async Task A_timeout_counts_as_failed_and_is_retried_while_the_next_email_is_sent()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server);
+        await SuspendAsync(node, "a", endpoint, "stalling@example.com");
+        await SuspendAsync(node, "b", endpoint, "b@example.com");
+        using var emails = CollectEmails(node);
+
+        await SweepAsync(node, 2 * Minute);
+        Assert.Equal(["failed", "sent"], TakeOutcomes(emails));
+        Assert.Equal("a", _log.LatestRecord.GetStructuredStateValue("Id"));
+        Assert.Equal("b@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
+
+        // A quick refusal shows the retry without a second timeout.
+        server.BlockAccount();
+        await SweepAsync(node, 18 * Minute);
+        Assert.Equal(["failed"], TakeOutcomes(emails));
+    }
+
+    [Fact]
     public async Task A_rejected_sender_address_is_retried_even_with_the_code_of_an_unknown_recipient()
     {
         await using var server = await EximServer.StartAsync();

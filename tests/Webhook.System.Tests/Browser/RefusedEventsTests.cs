@@ -27,6 +27,8 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("Succeeds for all 2 events");
         await Window.Labelled("Transformation").FillAsync("{ext_uid: user.ext_uid || user.id, who: user.name, all: not_a_function(@)}");
         await Window.SaysAsync("Fails for 2 of 2 events");
+        await Window.Labelled("Transformation").FillAsync(string.Join('|', Enumerable.Repeat("[@,@]", 20)));
+        await Window.SaysAsync("would take too long");
         await Window.Labelled("Transformation").FillAsync("{ext_uid: user.ext_uid || user.id, who: user.name}");
         await Window.SaysAsync("Succeeds for all 2 events");
         await Window.AssertAccessibleAsync();

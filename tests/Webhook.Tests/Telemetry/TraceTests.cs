@@ -65,9 +65,12 @@ public sealed class TraceTests
         Assert.Equal([first.TraceParent, retry.TraceParent], endpoint.All.Select(r => r.Headers["traceparent"][..^3]));
         Assert.Equal(("traced", "event-1", "failed"), (first.Tags[Tracing.SubscriptionTag], first.Tags[Tracing.EventTag], first.Tags["webhook.outcome"]));
 
-        await HandOverAsync(node, "event-2", "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01");
-        await Eventually.TrueAsync(() => receiver.Spans.Count(s => s.Name == "webhook post") == 3, () => "the third POST's span", TimeSpan.FromSeconds(20));
-        var byHttp = receiver.Spans.Where(s => s.TraceId == "0af7651916cd43dd8448eb211c80319c").ToDictionary(s => s.Name);
+        const string httpTrace = "0af7651916cd43dd8448eb211c80319c";
+        await HandOverAsync(node, "event-2", $"00-{httpTrace}-b7ad6b7169203331-01");
+        // The gateway's span lasts until the receipt, so it can end after the POST's.
+        await Eventually.TrueAsync(
+            () => receiver.Spans.Count(s => s.TraceId == httpTrace) == 4, "the gateway, accept, journal and post spans arrive");
+        var byHttp = receiver.Spans.Where(s => s.TraceId == httpTrace).ToDictionary(s => s.Name);
         Assert.Equal("b7ad6b7169203331", byHttp["webhook gateway"].ParentId);
         Assert.Equal(byHttp["webhook accept"].SpanId, byHttp["webhook post"].ParentId);
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Webhook.Harness.Monitoring;
 using Webhook.Harness.Nodes;
+using Webhook.Messages;
 
 namespace Webhook.Tests.Telemetry;
 
@@ -27,7 +28,25 @@ public sealed class GrafanaDashboardTests
 
         node.Kill();
 
-        await AwaitTilesAsync(prometheus, "text", "text", "text", "text", "red 0", "text");
+        await AwaitTilesAsync(prometheus, "text", "text", "text", "red 1", "red 0", "text");
+    }
+
+    [Fact]
+    public async Task A_node_that_can_store_events_but_not_deliver_them_is_not_shown_as_working()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var proxy = new RawEndpoint("HTTP/1.1 407 Proxy Authentication Required\r\nContent-Length: 0\r\n\r\n");
+        using var node = new NodeProcess(
+            new NodeSetup { OperatorKey = Key, Settings = [$"--Webhook:Delivery:Proxy=http://127.0.0.1:{proxy.Port}"] });
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("customer-1", endpoint.Url);
+        await using var prometheus = await PrometheusServer.StartAsync("groups: []", $"127.0.0.1:{node.Setup.HttpPort}", Key);
+        await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [node.ContactPoint] });
+
+        await sender.SendAsync(Lessons.Sample("customer-1", "event-1"));
+
+        await AwaitTilesAsync(prometheus, "blue 1", "green 0", "green 0", "green 0", "red 0", "blue 0");
+        Assert.Equal(1, await prometheus.QueryAsync("""webhook_health{check="journal"}"""));
     }
 
     [Fact]

@@ -77,8 +77,8 @@ internal sealed class ForwardProxy
                         + "endpoint's firewall allows requests from this service."),
                     _ when IPAddress.TryParse(host, out _) => new ProxyException(
                         $"Proxy denied the connection to port {port} of the IP address {host} (HTTP {status}). The proxy was "
-                        + "not given a host name, so allowing the name has no effect. This service's operators can allow the "
-                        + "address."),
+                        + "not given a host name, so rules for host names may not apply. This service's operators can allow "
+                        + "this address and port."),
                     _ => new ProxyException(
                         $"Proxy denied the connection to port {port} of this host (HTTP {status}). This service's operators "
                         + "can allow it."),

@@ -54,5 +54,13 @@ public sealed record PostRequest(
     /// <summary>Whether an endpoint check leaves out the client certificate. The token request still presents it.</summary>
     public bool OmitsClientCertificate { get; init; }
 
+    /// <summary>The subscription's cache. A test has none, so that it shows whether the secrets can be decrypted.</summary>
+    public SecretCache? SecretCache { get; init; }
+
+    /// <summary>Set once <see cref="Settings"/> has plaintext.</summary>
+    internal DecryptedSettings? Decrypted { get; private init; }
+
     internal bool HasClientCertificate => Settings.Tls?.ClientCertificate is not null && !OmitsClientCertificate;
+
+    internal PostRequest With(DecryptedSettings decrypted) => this with { Settings = decrypted.Plaintext, Decrypted = decrypted };
 }

@@ -44,7 +44,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     /// <param name="options">The timeout and limits.</param>
     /// <param name="policy">Decides which IP addresses are allowed.</param>
     /// <param name="names">Resolves host names.</param>
-    /// <param name="secrets">Decrypts secrets, only for the duration of a POST.</param>
+    /// <param name="secrets">Decrypts the secrets that are not in a request's cache.</param>
     /// <param name="clock">Provides start times and <c>webhook-timestamp</c>.</param>
     public WebhookHttpClient(
         DeliveryOptions options, EgressPolicy policy, INameResolver names, ISecretDecryptor secrets, TimeProvider clock)
@@ -67,6 +67,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         _isolated = new IsolatedClients(MaxIsolatedClients, _createClient);
     }
 
+    internal SecretCacheBudget CacheBudget { get; init; } = new(SecretCacheBudget.DefaultLimit);
+
     /// <inheritdoc />
     public async Task<PostResult> PostAsync(PostRequest request, CancellationToken cancellation)
     {
@@ -76,6 +78,12 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             ?? await (request.Settings.Tls is { } tls
                 ? ExchangeIsolatedAsync(request, tls, cancellation)
                 : ExchangeAsync(request, _shared, _shared, cancellation));
+        if (request.Decrypted is { } decrypted)
+        {
+            // The response may have needed a redactor, which counts towards the budget too.
+            request.SecretCache?.Store(decrypted, CacheBudget);
+        }
+
         span?.Describe(result);
         return result;
     }
@@ -124,8 +132,15 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     {
         try
         {
-            var settings = _secrets.Decrypt(request.Settings, _clock.GetUtcNow());
-            request = ReferenceEquals(settings, request.Settings) ? request : request with { Settings = settings };
+            var now = _clock.GetUtcNow();
+            var decrypted = request.SecretCache?.Find(request.Settings, now);
+            if (decrypted is null)
+            {
+                decrypted = new DecryptedSettings(request.Settings, _secrets.Decrypt(request.Settings, now));
+                request.SecretCache?.Store(decrypted, CacheBudget);
+            }
+
+            request = request.With(decrypted);
             return null;
         }
         catch (CryptographicException)
@@ -200,8 +215,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
                 };
             }
 
-            var settings = request.Settings with { Authorization = token.Authorization };
-            var result = await ExchangeAsync(request with { Settings = settings }, http, left, cancellation) with
+            var authorized = request.With(request.Decrypted!.WithToken(token.Authorization));
+            var result = await ExchangeAsync(authorized, http, left, cancellation) with
             {
                 StartedAt = startedAt,
                 Duration = _clock.GetElapsedTime(start),

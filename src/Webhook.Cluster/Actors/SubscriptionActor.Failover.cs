@@ -95,6 +95,7 @@ public sealed partial class SubscriptionActor
         }
 
         _machine.Stopped();
+        DropSecretCache();
         if (wasRunning && _machine.NeedsDatabaseCheck)
         {
             _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, Rounds.GetChecked(this));

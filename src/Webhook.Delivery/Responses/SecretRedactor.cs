@@ -1,6 +1,4 @@
-using System.Net;
 using System.Text;
-using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
 using Webhook.Domain;
 
@@ -9,17 +7,12 @@ namespace Webhook.Delivery;
 /// <summary>
 /// Redacts secrets that an endpoint echoes in its response. It finds whole and partial secrets: verbatim, in base64 or hex, in
 /// any case, and with punctuation or whitespace inserted. Ordinary words are kept, because the endpoint's own message is the best
-/// diagnostic.
+/// diagnostic. A redactor is immutable, so concurrent POSTs can share it.
 /// </summary>
 internal sealed partial class SecretRedactor
 {
     /// <summary>The replacement for a redacted secret.</summary>
     public const string Mark = "[secret]";
-
-    /// <summary>
-    /// The shortest fragment that is redacted, in letters and digits. Shorter fragments would match unrelated text.
-    /// </summary>
-    private const int MinMatchLength = 8;
 
     /// <summary>
     /// The shortest truncated secret that is redacted at the end of a text. Shorter prefixes would match by chance.
@@ -30,6 +23,8 @@ internal sealed partial class SecretRedactor
     /// Shorter custom header values, such as <c>1</c> or <c>true</c>, are not secrets and appear in most responses.
     /// </summary>
     private const int MinHeaderSecretLength = 6;
+
+    private const int BytesPerRegex = 4 * 1024;
 
     /// <summary>The shapes of ordinary words. Keys and tokens are longer, or mix in digits or upper and lower case.</summary>
     private const string WordForms = @"\p{Lu}?\p{Ll}{1,14}|\p{Lu}{1,15}|\p{Lo}{1,15}";
@@ -42,16 +37,13 @@ internal sealed partial class SecretRedactor
     /// <summary>Patterns for secrets that are ordinary words, or too short to distinguish from other text.</summary>
     private readonly List<Regex> _words = [];
 
-    /// <summary>
-    /// Maps each fragment of a secret to whether it must be redacted; fragments within an ordinary word are kept. Built lazily,
-    /// since most responses are too short to need it.
-    /// </summary>
-    private readonly Lazy<Dictionary<string, bool>> _fragments;
+    private readonly SecretFragments _fragments;
+
+    private readonly int _patternBytes;
 
     /// <summary>Creates a redactor for <paramref name="secrets"/>, which must be ordered longest first.</summary>
     public SecretRedactor(params string[] secrets)
     {
-        _fragments = new Lazy<Dictionary<string, bool>>(BuildFragments, LazyThreadSafetyMode.None);
         foreach (var secret in secrets.Where(s => s.Length > 0))
         {
             var prefix = PublicPrefixLength(secret);
@@ -64,7 +56,13 @@ internal sealed partial class SecretRedactor
 
             _secrets.Add((secret, word.Success && word.Index == prefix ? prefix + word.Length : prefix));
         }
+
+        _fragments = new SecretFragments([.. _secrets.Select(secret => secret.Text)]);
+        _patternBytes = _secrets.Sum(secret => sizeof(char) * secret.Text.Length) + (_words.Count * BytesPerRegex);
     }
+
+    /// <summary>The estimated memory. It grows once, with the first text that is long enough to contain a fragment.</summary>
+    public int Bytes => _patternBytes + _fragments.Bytes;
 
     /// <summary>
     /// Matches the non-secret prefix of a header value: the scheme, and the header name if it was pasted in too.
@@ -74,7 +72,7 @@ internal sealed partial class SecretRedactor
 
     /// <summary>Matches an ordinary word.</summary>
     [GeneratedRegex(@"(?<![\p{L}\p{Nd}])(" + WordForms + @")(?![\p{L}\p{Nd}])")]
-    private static partial Regex Word { get; }
+    internal static partial Regex Word { get; }
 
     /// <summary>
     /// Matches values made of words and short numbers, such as <c>production</c>, <c>eu-west-1</c> and <c>application/json</c>.
@@ -86,10 +84,12 @@ internal sealed partial class SecretRedactor
     [GeneratedRegex("key|token|secret|auth|pass|credential|sign|cookie|session", AnyCase)]
     private static partial Regex SecretName { get; }
 
-    /// <summary>Creates a redactor for all secrets in <paramref name="request"/>.</summary>
-    public static SecretRedactor For(PostRequest request)
+    /// <summary>The redactor for the secrets that <paramref name="request"/> sends.</summary>
+    public static SecretRedactor For(PostRequest request) => request.Decrypted?.Redactor ?? For(request.Settings);
+
+    /// <summary>Creates a redactor for all secrets in the decrypted <paramref name="settings"/>.</summary>
+    public static SecretRedactor For(SubscriptionSettings settings)
     {
-        var settings = request.Settings;
         var secrets = new[] { settings.SigningSecret, settings.PreviousSecret }.OfType<Secret>().Select(s => s.Value).ToList();
         var headers = (settings.Headers ?? HeaderCollection.None)
             .Where(header => header.Value?.Value is { Length: >= MinHeaderSecretLength } value
@@ -120,7 +120,7 @@ internal sealed partial class SecretRedactor
             text = word.Replace(text, Mark);
         }
 
-        return RedactFragments(text);
+        return _fragments.Redact(text);
     }
 
     /// <summary>The length of the non-secret prefix of <paramref name="value"/>, such as "Bearer ".</summary>
@@ -136,102 +136,20 @@ internal sealed partial class SecretRedactor
             $$"""(?<=["'`]|[=:]\s?){{word}}(?=["'`]|\s*([,;&)}\]<]|$))|(?<=password\s(is\s)?){{word}}\b""", AnyCase);
     }
 
-    private Dictionary<string, bool> BuildFragments()
-    {
-        var fragments = new Dictionary<string, bool>(StringComparer.Ordinal);
-        var plain = _secrets.Select(secret => (secret.Text, PublicPrefixLength(secret.Text)));
-        foreach (var (form, prefix) in plain.Concat(_secrets.SelectMany(secret => EncodedForms(secret.Text))))
-        {
-            AddFragments(fragments, form, prefix);
-        }
-
-        return fragments;
-    }
-
-    /// <summary>
-    /// Adds the fragments of <paramref name="form"/>, whose first <paramref name="prefix"/> characters are not secret.
-    /// </summary>
-    private static void AddFragments(Dictionary<string, bool> fragments, string form, int prefix)
-    {
-        // For each character, the end index of the ordinary word that contains it.
-        var ends = new int[form.Length];
-        ends.AsSpan(0, prefix).Fill(prefix);
-        foreach (var word in Word.EnumerateMatches(form, prefix))
-        {
-            ends.AsSpan(word.Index, word.Length).Fill(word.Index + word.Length);
-        }
-
-        var parts = fragments.GetAlternateLookup<ReadOnlySpan<char>>();
-        var (positions, letters) = LettersOf(form);
-        for (var at = 0; at + MinMatchLength <= letters.Length; at++)
-        {
-            parts.TryAdd(letters.AsSpan(at, MinMatchLength), positions[at + MinMatchLength - 1] >= ends[positions[at]]);
-        }
-    }
-
-    private string RedactFragments(string text)
-    {
-        var (positions, letters) = LettersOf(text);
-        if (letters.Length < MinMatchLength || _secrets.Count == 0)
-        {
-            return text;
-        }
-
-        var fragments = _fragments.Value.GetAlternateLookup<ReadOnlySpan<char>>();
-        var result = new StringBuilder(text.Length);
-        var copied = 0;
-        for (var at = 0; at + MinMatchLength <= letters.Length;)
-        {
-            var (next, isSecret) = (at, false);
-            while (next + MinMatchLength <= letters.Length
-                && fragments.TryGetValue(letters.AsSpan(next, MinMatchLength), out var isSensitive))
-            {
-                isSecret |= isSensitive;
-                next++;
-            }
-
-            if (!isSecret)
-            {
-                at = next + 1;
-                continue;
-            }
-
-            var end = next + MinMatchLength - 1;
-            result.Append(text, copied, positions[at] - copied).Append(Mark);
-            copied = positions[end - 1] + 1;
-            at = end;
-        }
-
-        return result.Append(text, copied, text.Length - copied).ToString();
-    }
-
-    /// <summary>
-    /// Extracts the letters and digits of <paramref name="text"/> in lower case, with their original positions.
-    /// </summary>
-    private static (int[] Positions, string Letters) LettersOf(string text)
-    {
-        var (positions, letters, count) = (new int[text.Length], new char[text.Length], 0);
-        for (var i = 0; i < text.Length; i++)
-        {
-            if (char.IsLetterOrDigit(text[i]))
-            {
-                (positions[count], letters[count]) = (i, char.ToLowerInvariant(text[i]));
-                count++;
-            }
-        }
-
-        return (positions, new string(letters, 0, count));
-    }
-
     /// <summary>Redacts the start of a secret at the end of a truncated text.</summary>
     private static string RedactTruncatedEnd(string text, string secret, int prefix)
     {
-        for (var length = Math.Min(secret.Length - 1, text.Length); length >= MinTruncatedLength && length > prefix; length--)
+        var shortest = Math.Max(MinTruncatedLength, prefix + 1);
+        var end = text.AsSpan(Math.Max(0, text.Length - secret.Length + 1));
+        while (end.Length >= shortest && end.IndexOf(secret.AsSpan(0, shortest)) is >= 0 and var start)
         {
-            if (text.AsSpan().EndsWith(secret.AsSpan(0, length)))
+            end = end[start..];
+            if (secret.AsSpan().StartsWith(end))
             {
-                return string.Concat(text.AsSpan(0, text.Length - length), Mark);
+                return string.Concat(text.AsSpan(0, text.Length - end.Length), Mark);
             }
+
+            end = end[1..];
         }
 
         return text;
@@ -250,34 +168,5 @@ internal sealed partial class SecretRedactor
 
         var pair = Encoding.UTF8.GetString(bytes, 0, length);
         return [pair, pair[(pair.IndexOf(':', StringComparison.Ordinal) + 1)..]];
-    }
-
-    /// <summary>
-    /// The encoded forms of <paramref name="secret"/>, each with the length of its non-secret prefix. Endpoints may echo a
-    /// request with URL, JSON or HTML escaping, or in hex or base64.
-    /// </summary>
-    private static IEnumerable<(string Form, int PrefixLength)> EncodedForms(string secret)
-    {
-        var prefix = secret[..PublicPrefixLength(secret)];
-        foreach (var escape in new Func<string, string>[]
-        {
-            Uri.EscapeDataString, JavaScriptEncoder.Default.Encode, text => WebUtility.HtmlEncode(text),
-        })
-        {
-            if (escape(secret) is var escaped && escaped != secret)
-            {
-                yield return (escaped, escape(prefix).Length);
-            }
-        }
-
-        var bytes = Encoding.UTF8.GetBytes(secret);
-        yield return (Convert.ToHexString(bytes), 0);
-        for (var shift = 0; shift < 3; shift++)
-        {
-            // Inside a longer base64 string, the same bytes have three encodings, depending on their offset. The characters at
-            // the edges also depend on the neighbouring bytes.
-            var shifted = Convert.ToBase64String([.. new byte[shift], .. bytes]).TrimEnd('=');
-            yield return (shift == 0 ? shifted : shifted[Math.Min(4, shifted.Length)..], 0);
-        }
     }
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -41,6 +42,68 @@ public sealed class SecretTests : ActorSpec
         AwaitPhase(actor, Phase.Waiting);
         PutSealed(actor, Vaults.Shared.Encrypt(new Secret("Bearer a")));
         Assert.Equal("Bearer a", Opened(Posts.Next().Request.Settings.Authorization!));
+    }
+
+    [Theory]
+    [InlineData("new settings")]
+    [InlineData("wait")]
+    [InlineData("pause")]
+    [InlineData("cancellation")]
+    [InlineData("stop")]
+    public void POSTs_share_their_decrypted_secrets_until(string change)
+    {
+        var actor = StartSubscription();
+        var budget = new SecretCacheBudget(long.MaxValue);
+        Accept(actor, 1);
+        Accept(actor, 2);
+        var first = Posts.Next();
+        FillCache(first.Request, budget);
+        first.Answer(200);
+        var second = Posts.Next();
+        Assert.NotNull(second.Request.SecretCache!.Find(second.Request.Settings, Time.Now));
+
+        switch (change)
+        {
+            case "new settings":
+                Put(actor, "Bearer b", Key);
+                break;
+            case "wait":
+                second.Unreached();
+                break;
+            case "pause":
+                actor.Tell(new PauseSubscription(Id), TestActor);
+                break;
+            case "cancellation":
+                actor.Tell(new CancelSubscription(Id), TestActor);
+                break;
+            default:
+                Stop(actor);
+                break;
+        }
+
+        AwaitCondition(() => budget.Bytes == 0);
+    }
+
+    [Fact]
+    public void Suspended_subscription_keeps_no_decrypted_secrets()
+    {
+        var actor = Waiting();
+        var budget = new SecretCacheBudget(long.MaxValue);
+        for (var retry = 1; retry <= 3; retry++)
+        {
+            Time.Advance(Interval);
+            var post = Posts.Next();
+            FillCache(post.Request, budget);
+            post.Answer(500);
+            AwaitCondition(() => budget.Bytes == 0);
+            AwaitPhase(actor, retry < 3 ? Phase.Waiting : Phase.Suspended);
+        }
+    }
+
+    private static void FillCache(PostRequest request, SecretCacheBudget budget)
+    {
+        request.SecretCache!.Store(new DecryptedSettings(request.Settings, request.Settings), budget);
+        Assert.NotEqual(0, budget.Bytes);
     }
 
     /// <summary>A subscription with both secrets whose first attempt failed.</summary>

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
@@ -18,11 +17,6 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     /// <summary>The <c>User-Agent</c> header, by which firewalls can identify deliveries.</summary>
     internal static readonly string UserAgent =
         $"Webhook.Actors/{typeof(WebhookHttpClient).Assembly.GetName().Version!.ToString(3)}";
-
-    private const int MaxBodyBytes = 4 * 1024;
-
-    /// <summary>Error bodies get a higher limit, because frameworks' debug pages start with long style sheets.</summary>
-    private const int MaxErrorBodyBytes = 16 * 1024;
 
     /// <summary>How many subscriptions with their own TLS settings keep their handlers and connections.</summary>
     private const int MaxIsolatedClients = 1_000;
@@ -298,19 +292,16 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         {
             using var message = CreateMessage(request, exchange, _clock.GetUtcNow());
             using var response = await client.SendAsync(message, deadline);
-            return CreateResult(
-                response, HasBody(response) ? await ReadBodyAsync(response, request, deadline) : ResponseBody.None, request,
-                exchange);
+            var body = await BodyReader.ReadAsync(response, request, exchange, deadline);
+            return CreateResult(response, body, request, exchange);
         }
         catch (Exception e)
         {
             using var response = exchange.IsIdleTimeout ? null : exchange.ReadLeniently();
             if (response is not null)
             {
-                return CreateResult(
-                    response,
-                    HasBody(response) ? await ReadBodyAsync(response, request, CancellationToken.None) : ResponseBody.None,
-                    request, exchange);
+                var body = await BodyReader.ReadAsync(response, request, exchange, CancellationToken.None);
+                return CreateResult(response, body, request, exchange);
             }
 
             var timedOut = deadline.IsCancellationRequested;
@@ -421,40 +412,6 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
                 Transcript = new HttpTranscript(
                     TranscriptWriter.RequestOf(sent.ToArray()), TranscriptWriter.ResponseOf(response, body.Text, request)),
             };
-    }
-
-    /// <summary>After 101 Switching Protocols, the stream is no longer HTTP and may never end.</summary>
-    private static bool HasBody(HttpResponseMessage response) =>
-        response.StatusCode != HttpStatusCode.SwitchingProtocols && response.Content.Headers.ContentLength != 0;
-
-    /// <summary>
-    /// Reads the start of the body for display. Read errors are ignored, since the body never decides the outcome.
-    /// </summary>
-    private static async Task<ResponseBody> ReadBodyAsync(
-        HttpResponseMessage response, PostRequest request, CancellationToken deadline)
-    {
-        var limit = response.IsSuccessStatusCode ? MaxBodyBytes : MaxErrorBodyBytes;
-        var buffer = ArrayPool<byte>.Shared.Rent(limit);
-        var length = 0;
-        try
-        {
-            await using var body = await response.Content.ReadAsStreamAsync(deadline);
-            int read;
-            while (length < limit && (read = await body.ReadAsync(buffer.AsMemory(length, limit - length), deadline)) > 0)
-            {
-                length += read;
-            }
-        }
-        catch (Exception e) when (e is IOException or HttpRequestException or OperationCanceledException)
-        {
-            // The body is truncated or endless. Use what has arrived.
-        }
-
-        var text = length == 0
-            ? ResponseBody.None
-            : ResponseBody.Read(buffer.AsSpan(0, length), SecretRedactor.For(request), response.Content.Headers);
-        ArrayPool<byte>.Shared.Return(buffer);
-        return text;
     }
 
     /// <summary>

@@ -55,8 +55,8 @@ internal sealed class EndpointClient : IDisposable
                 RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
                 MaxResponseHeadersLength = MaxHeaderKilobytes,
                 ConnectTimeout = options.Timeout,
-                // Close the connection rather than wait for the unread rest of a response.
-                MaxResponseDrainSize = 0,
+                MaxResponseDrainSize = lifetime == TimeSpan.Zero ? 0 : BodyReader.MaxDrainedBytes,
+                ResponseDrainTimeout = HttpExchange.AfterStatusTimeout,
                 PooledConnectionLifetime = lifetime,
                 PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
                 ConnectCallback = (context, cancellation) => connector.ConnectAsync(context, _credentials, cancellation),

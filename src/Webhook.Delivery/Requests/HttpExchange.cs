@@ -20,7 +20,7 @@ internal sealed class PostMessage(Uri url, HttpExchange exchange) : HttpRequestM
 internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan timeout, TimeProvider clock)
 {
     /// <summary>The timeout for the rest of a response, once its outcome is known.</summary>
-    private static readonly TimeSpan AfterStatusTimeout = TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan AfterStatusTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How often a pooled connection re-resolves its host name, so that deliveries follow DNS changes.</summary>
     private static readonly TimeSpan NameCheckInterval = TimeSpan.FromMinutes(2);
@@ -34,6 +34,9 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
 
     /// <summary>Captures the raw request for a transcript; null if no transcript is needed.</summary>
     public MemoryStream? Sent { get; init; }
+
+    /// <summary>Whether the rest of the response may still arrive after the exchange has ended.</summary>
+    public bool IsDraining { get; set; }
 
     /// <summary>Whether a DNS lookup is in progress.</summary>
     public bool IsResolving { get; set; }
@@ -91,6 +94,9 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
         _connection?.BecomeIdle(this);
     }
 
+    /// <summary>Closes a connection that will not be reused, so that the HTTP client does not drain it.</summary>
+    public void CloseConnection() => _connection?.Dispose();
+
     /// <summary>Parses as much of the recorded response as possible; null if no status line arrived.</summary>
     public HttpResponseMessage? ReadLeniently() =>
         _connection?.ResponseTo(this) is { } response ? LenientReader.Parse(response) : null;
@@ -115,16 +121,16 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
     /// <param name="idle">The client's idle connections.</param>
     internal sealed class RecordedStream(Stream inner, HttpExchange first, IdleConnections idle) : Stream
     {
-        private const int MaxRecordedBytes = 4 * 1024;
+        private const int RecordedBytes = 4 * 1024;
 
-        private readonly byte[] _response = new byte[MaxRecordedBytes];
         private readonly Func<CancellationToken, Task<bool>>? _nameCheck = first.NameCheck;
+        private byte[] _response = new byte[RecordedBytes];
         private long _nameCheckedAt = first._start;
         private HttpExchange? _exchange;
         private int _length;
 
         /// <summary>
-        /// True if the endpoint sent extra data after its last response, or the host name now resolves elsewhere.
+        /// True if the endpoint sent or announced extra data after its last response, or the host name now resolves elsewhere.
         /// </summary>
         private bool _isStale;
         private bool _isClosed;
@@ -154,6 +160,8 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
         /// <summary>This connection's node in the list of idle connections.</summary>
         public LinkedListNode<RecordedStream> IdleNode => field ??= new(this);
 
+        private bool MustHaveNoBody => Status is (int)HttpStatusCode.NoContent or (int)HttpStatusCode.NotModified;
+
         /// <summary>Whether the connection is open and <paramref name="exchange"/> was the last to use it.</summary>
         public bool IsIdleAfter(HttpExchange exchange) => _exchange == exchange && !_isClosed;
 
@@ -174,6 +182,8 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
                     return CheckNameAndWriteAsync(exchange, buffer, cancellationToken);
                 }
 
+                // Such a body would be read as the start of the next response, and that POST would be sent twice.
+                _isStale |= MustHaveNoBody && LenientReader.AnnouncesBody(_response.AsSpan(0, _length));
                 exchange.IsReused = _exchange is not null;
                 exchange._connection = this;
                 _exchange = exchange;
@@ -267,20 +277,35 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
 
         private void Record(ReadOnlySpan<byte> read)
         {
-            if (_exchange is { _hasEnded: true })
+            if (_exchange is { _hasEnded: true } ended)
             {
-                _isStale = true;
+                _isStale |= !ended.IsDraining;
                 return;
             }
 
-            var kept = Math.Min(read.Length, MaxRecordedBytes - _length);
-            read[..kept].CopyTo(_response.AsSpan(_length));
-            _length += kept;
-            if (Status is not null)
+            var kept = Math.Min(read.Length, _response.Length - _length);
+            Append(read[..kept]);
+            if (Status is null)
             {
-                return;
+                FindStatus();
             }
 
+            if (MustHaveNoBody && kept < read.Length)
+            {
+                // Any header could announce a body. The HTTP client limits their length, and reads nothing after them.
+                Array.Resize(ref _response, _length + Math.Max(read.Length, RecordedBytes));
+                Append(read[kept..]);
+            }
+        }
+
+        private void Append(ReadOnlySpan<byte> bytes)
+        {
+            bytes.CopyTo(_response.AsSpan(_length));
+            _length += bytes.Length;
+        }
+
+        private void FindStatus()
+        {
             Status = LenientReader.FindStatus(_response.AsSpan(0, _length), out _);
             // Abort immediately on a 408 from a reused connection, or on data that is not HTTP.
             if (_exchange?.IsIdleTimeout == true || !LenientReader.CouldBeHttp(_response.AsSpan(0, _length)))

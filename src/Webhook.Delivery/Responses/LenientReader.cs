@@ -44,6 +44,32 @@ internal static class LenientReader
     public static bool HasAllHeaders(ReadOnlySpan<byte> data) =>
         FindStatus(data, out var start) is not null && EndOfHeaders(data[start..]) is not null;
 
+    /// <summary>Whether the final response has a <c>Transfer-Encoding</c>, or a <c>Content-Length</c> other than 0.</summary>
+    public static bool AnnouncesBody(ReadOnlySpan<byte> data)
+    {
+        FindStatus(data, out var start);
+        data = data[start..];
+        foreach (var range in data.Split((byte)'\n'))
+        {
+            var line = data[range];
+            var colon = line.IndexOf((byte)':');
+            if (colon < 0)
+            {
+                continue;
+            }
+
+            var name = line[..colon].TrimEnd((byte)' ');
+            var isZero = !line[(colon + 1)..].ContainsAnyExcept("0, \t\r"u8);
+            if (Ascii.EqualsIgnoreCase(name, "Transfer-Encoding"u8)
+                || (Ascii.EqualsIgnoreCase(name, "Content-Length"u8) && !isZero))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     /// <summary>Whether <paramref name="data"/> could be the start of an HTTP response.</summary>
     public static bool CouldBeHttp(ReadOnlySpan<byte> data)
     {

@@ -5,7 +5,7 @@ namespace Webhook.Delivery;
 /// <summary>Runs POSTs within the per-node and per-host concurrency limits.</summary>
 public interface IPostQueue
 {
-    /// <summary>Queues a POST, which starts immediately if a permit is free.</summary>
+    /// <summary>Queues a POST, which starts once its payload is transformed and a permit is free.</summary>
     /// <param name="request">The request to send.</param>
     /// <param name="due">When the POST became due. Permits are granted in this order.</param>
     /// <param name="isAfterTimeout">Whether the subscription's last attempt timed out.</param>
@@ -20,7 +20,7 @@ public interface IPostQueue
     }
 }
 
-/// <summary>A POST that is waiting for a permit or in flight.</summary>
+/// <summary>A POST that is waiting for its transformation or a permit, or is in flight.</summary>
 public interface IPendingPost
 {
     /// <summary>Withdraws the POST unless it has started.</summary>

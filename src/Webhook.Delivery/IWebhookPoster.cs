@@ -1,3 +1,4 @@
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 
 namespace Webhook.Delivery;
@@ -56,6 +57,9 @@ public sealed record PostRequest(
 
     /// <summary>The subscription's cache. A test has none, so that it shows whether the secrets can be decrypted.</summary>
     public SecretCache? SecretCache { get; init; }
+
+    /// <summary>The result of the subscription's transformation, which <see cref="PostQueue"/> adds.</summary>
+    internal TransformedPayload? Transformed { get; init; }
 
     /// <summary>Set once <see cref="Settings"/> has plaintext.</summary>
     internal DecryptedSettings? Decrypted { get; private init; }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 
 namespace Webhook.Delivery;
@@ -7,7 +8,8 @@ namespace Webhook.Delivery;
 /// Runs each POST under a permit from the limiter. A POST that fails because of a node fault does not count as an attempt: it is
 /// retried with exponential backoff, and the health check reports the fault.
 /// </summary>
-internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, TimeProvider clock)
+internal sealed class PostQueue(
+    IWebhookPoster poster, DeliveryLimiter limiter, TransformationScheduler transformations, TimeProvider clock)
     : IPostQueue,
         IHealthCheck,
         IDisposable
@@ -17,6 +19,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
 
     private readonly IWebhookPoster _poster = poster;
     private readonly DeliveryLimiter _limiter = limiter;
+    private readonly TransformationScheduler _transformations = transformations;
     private readonly TimeProvider _clock = clock;
     private readonly CancellationTokenSource _stopped = new();
     private long _deliveredAt = long.MinValue;
@@ -55,6 +58,13 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         : IPendingPost,
             IThreadPoolWorkItem
     {
+        /// <summary>Keeps a withdrawal from falling between the transformation and the request for a permit.</summary>
+        private readonly Lock _gate = new();
+
+        private PostRequest _request = request;
+
+        /// <summary>Null unless the POST is waiting for its transformation.</summary>
+        private CancellationTokenSource? _transformation;
         private DeliveryPermit? _granted;
 
         /// <summary>
@@ -70,12 +80,29 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         private volatile bool _isWithdrawn;
         private long _firstStartedAt;
 
-        public void Enter() => _permit = owner._limiter.Enter(request.CallbackUrl.Host, due, isAfterTimeout, Run);
+        /// <summary>The transformation comes first, so that waiting for it holds no permit.</summary>
+        public void Enter()
+        {
+            if (_request is { Settings.Transformation: not null, Transformed: null })
+            {
+                _ = TransformAsync();
+                return;
+            }
+
+            _permit = owner._limiter.Enter(_request.CallbackUrl.Host, due, isAfterTimeout, Run);
+        }
 
         public bool Withdraw()
         {
-            _isWithdrawn = true;
-            var withdrawn = Interlocked.Exchange(ref _isBackingOff, false) || owner._limiter.Withdraw(_permit!);
+            bool withdrawn;
+            lock (_gate)
+            {
+                _isWithdrawn = true;
+                withdrawn = WithdrawTransformation()
+                    || Interlocked.Exchange(ref _isBackingOff, false)
+                    || (_permit is not null && owner._limiter.Withdraw(_permit));
+            }
+
             if (withdrawn)
             {
                 End(null);
@@ -85,6 +112,52 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         }
 
         public void Execute() => _ = RunAsync();
+
+        private bool WithdrawTransformation()
+        {
+            var waiting = _transformation;
+            _transformation = null;
+            waiting?.Cancel();
+            return waiting is not null;
+        }
+
+        private async Task TransformAsync()
+        {
+            using var withdrawal = new CancellationTokenSource();
+            _transformation = withdrawal;
+            PostResult? failure = null;
+            try
+            {
+                var kind = _request.IsTest ? EvaluationKind.Interactive : EvaluationKind.Delivery;
+                var result = await owner._transformations.RunAsync(_request.SubscriptionId, kind, Transform, withdrawal.Token);
+                _request = _request with { Transformed = result };
+            }
+            catch (Exception e)
+            {
+                failure = UnexpectedFailure(e);
+            }
+
+            lock (_gate)
+            {
+                if (_isWithdrawn)
+                {
+                    return;
+                }
+
+                _transformation = null;
+                if (failure is null)
+                {
+                    Enter();
+                    return;
+                }
+            }
+
+            EndOrRetry(failure);
+        }
+
+        private TransformedPayload Transform(long budget) => PayloadTransformer.TransformWithin(
+            budget, _request.Settings.Transformation!, _request.Payload, _request.WebhookId, _request.IsTest,
+            _request.SubscriptionId);
 
         /// <summary>Starts the POST on the thread pool, so that it does not run on the thread that released the permit.</summary>
         private void Run(DeliveryPermit permit)
@@ -99,7 +172,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
             PostResult? result = null;
             try
             {
-                result = await owner._poster.PostAsync(request, owner._stopped.Token);
+                result = await owner._poster.PostAsync(_request, owner._stopped.Token);
             }
             catch (OperationCanceledException)
             {
@@ -107,25 +180,32 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
             }
             catch (Exception e) when (e is not ObjectDisposedException)
             {
-                // Report unexpected errors as failures. Without a result, the POST would be retried in a tight loop forever.
-                result = new PostResult(
-                    Outcome.Failed, null, $"Request failed unexpectedly ({e.GetType().Name}).", "", null, false,
-                    DateTimeOffset.UtcNow, TimeSpan.Zero)
-                {
-                    ErrorKind = e is OutOfMemoryException ? ErrorKind.NodeFault : ErrorKind.NoResponse,
-                };
+                result = UnexpectedFailure(e);
             }
             finally
             {
                 owner._limiter.Leave(_granted!);
-                if (!request.IsTest && owner.FindNodeFault(result, _firstStartedAt) is { } fault)
-                {
-                    _ = RetryAfterBackoffAsync(fault);
-                }
-                else
-                {
-                    End(result);
-                }
+                EndOrRetry(result);
+            }
+        }
+
+        /// <summary>Without a result, the POST would be retried in a tight loop forever.</summary>
+        private static PostResult UnexpectedFailure(Exception failure) => new(
+            Outcome.Failed, null, $"Request failed unexpectedly ({failure.GetType().Name}).", "", null, false,
+            DateTimeOffset.UtcNow, TimeSpan.Zero)
+        {
+            ErrorKind = failure is OutOfMemoryException ? ErrorKind.NodeFault : ErrorKind.NoResponse,
+        };
+
+        private void EndOrRetry(PostResult? result)
+        {
+            if (!_request.IsTest && owner.FindNodeFault(result, _firstStartedAt) is { } fault)
+            {
+                _ = RetryAfterBackoffAsync(fault);
+            }
+            else
+            {
+                End(result);
             }
         }
 
@@ -145,14 +225,16 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
                 return;
             }
 
-            if (isStopping || _isWithdrawn)
+            lock (_gate)
             {
-                End(null);
+                if (!isStopping && !_isWithdrawn)
+                {
+                    Enter();
+                    return;
+                }
             }
-            else
-            {
-                Enter();
-            }
+
+            End(null);
         }
 
         private void End(PostResult? result)

@@ -3,7 +3,6 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Microsoft.Extensions.ObjectPool;
-using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 
 namespace Webhook.Delivery;
@@ -94,16 +93,15 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     }
 
     /// <summary>
-    /// Applies the subscription's transformation, then encodes the body. An event whose transformation fails is not sent.
+    /// Encodes the payload, or the transformation's result, as the body. An event whose transformation has failed is not sent.
     /// </summary>
     /// <returns>The failure, or null if the request can be sent.</returns>
     private PostResult? Render(ref PostRequest request)
     {
         var body = request.Payload;
-        if (request.Settings.Transformation is { } expression)
+        if (request.Settings.Transformation is not null)
         {
-            var transformed = PayloadTransformer.Transform(
-                expression, body, request.WebhookId, request.IsTest, request.SubscriptionId);
+            var transformed = request.Transformed ?? throw new InvalidOperationException("The payload was not transformed.");
             if (transformed.Error is { } error)
             {
                 return NotSent(

@@ -1,6 +1,8 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Delivery;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
+using Webhook.Tests.Delivery.Transformations;
 
 namespace Webhook.Tests.Delivery;
 
@@ -12,7 +14,7 @@ public sealed class PostQueueTests
     public async Task POST_beyond_the_limit_starts_when_a_permit_is_free()
     {
         using var poster = new WaitingPoster();
-        using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
+        using var queue = CreateQueue(poster, TimeProvider.System);
         var first = Posting.Begin(queue, Request, Posting.Now);
         var second = Posting.Begin(queue, Request, Posting.Now);
         await Eventually.TrueAsync(() => poster.Begun == 1, "the first began");
@@ -27,7 +29,7 @@ public sealed class PostQueueTests
     public async Task A_POST_is_withdrawn_only_before_it_begins()
     {
         using var poster = new WaitingPoster();
-        using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
+        using var queue = CreateQueue(poster, TimeProvider.System);
         var first = Posting.Begin(queue, Request, Posting.Now);
         var second = Posting.Begin(queue, Request, Posting.Now);
         Assert.False(first.Post.Withdraw());
@@ -39,10 +41,32 @@ public sealed class PostQueueTests
     }
 
     [Fact]
+    public async Task POST_that_waits_for_its_transformation_holds_no_permit_and_can_be_withdrawn()
+    {
+        var scheduler = new TransformationScheduler();
+        var poster = new ScriptedPoster(Delivered, Delivered, Delivered);
+        using var queue = CreateQueue(poster, TimeProvider.System, scheduler);
+        await using var other = await CostlyEvaluation.StartAsync(scheduler);
+        var costly = Request with { Settings = Request.Settings with { Transformation = CostlyEvaluation.Expression } };
+        var cheap = Request with { Settings = Request.Settings with { Transformation = "@" } };
+        var withdrawn = Posting.Begin(queue, costly, Posting.Now);
+        var kept = Posting.Begin(queue, costly, Posting.Now);
+
+        Assert.NotNull(await Posting.Begin(queue, cheap, Posting.Now).Completion.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.True(withdrawn.Post.Withdraw());
+        Assert.Null(await withdrawn.Completion);
+        Assert.Equal(1, poster.Made);
+
+        other.Finish();
+        Assert.NotNull(await kept.Completion.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(2, poster.Made);
+    }
+
+    [Fact]
     public async Task Shutdown_aborts_in_flight_POSTs_with_an_unknown_outcome()
     {
         using var poster = new WaitingPoster();
-        var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
+        var queue = CreateQueue(poster, TimeProvider.System);
         var post = Posting.Begin(queue, Request, Posting.Now);
         queue.Dispose();
         Assert.Null(await post.Completion.WaitAsync(TimeSpan.FromSeconds(10)));
@@ -51,7 +75,7 @@ public sealed class PostQueueTests
     [Fact]
     public async Task Unexpected_exception_is_a_failed_attempt()
     {
-        using var queue = new PostQueue(new BrokenPoster(), new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
+        using var queue = CreateQueue(new BrokenPoster(), TimeProvider.System);
         var result = await Posting.Begin(queue, Request, Posting.Now).Completion.WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(Outcome.Failed, result!.Outcome);
         Assert.Contains("DivideByZeroException", result.Error, StringComparison.Ordinal);
@@ -62,7 +86,7 @@ public sealed class PostQueueTests
     {
         var clock = new CountingClock();
         var poster = new ScriptedPoster(Lacking(ErrorKind.NodeFault), Lacking(ErrorKind.NodeFault), Delivered);
-        using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, clock), clock);
+        using var queue = CreateQueue(poster, clock);
         var post = Posting.Begin(queue, Request, Posting.Now);
         for (var tries = 1; tries <= 2; tries++)
         {
@@ -84,7 +108,7 @@ public sealed class PostQueueTests
     {
         var clock = new CountingClock();
         var poster = new ScriptedPoster(Lacking(ErrorKind.NoNameServer), Delivered, Lacking(ErrorKind.NoNameServer));
-        using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, clock), clock);
+        using var queue = CreateQueue(poster, clock);
         var post = Posting.Begin(queue, Request, Posting.Now);
         await Eventually.TrueAsync(() => PausesOf(clock) == 1, "it is held back");
         clock.Advance(TimeSpan.FromMilliseconds(500));
@@ -98,7 +122,7 @@ public sealed class PostQueueTests
     public async Task POST_in_backoff_can_be_withdrawn_and_tests_never_back_off()
     {
         var clock = new CountingClock();
-        using var queue = new PostQueue(new ScriptedPoster(Lacking(ErrorKind.NodeFault)), new DeliveryLimiter(1, 1, clock), clock);
+        using var queue = CreateQueue(new ScriptedPoster(Lacking(ErrorKind.NodeFault)), clock);
         var post = Posting.Begin(queue, Request, Posting.Now);
         await Eventually.TrueAsync(() => PausesOf(clock) == 1, "the POST is backing off");
         Assert.NotNull(await FaultOfAsync(queue));
@@ -113,7 +137,7 @@ public sealed class PostQueueTests
     public async Task Withdrawn_in_flight_POST_is_not_retried_after_a_node_fault()
     {
         using var poster = new WaitingPoster(Lacking(ErrorKind.NodeFault));
-        using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
+        using var queue = CreateQueue(poster, TimeProvider.System);
         var post = Posting.Begin(queue, Request, Posting.Now);
         await Eventually.TrueAsync(() => poster.Begun == 1, "it began");
         Assert.False(post.Post.Withdraw());
@@ -141,6 +165,9 @@ public sealed class PostQueueTests
         public Task<PostResult> PostAsync(PostRequest request, CancellationToken cancellation) =>
             Task.FromResult(results[Math.Min(Interlocked.Increment(ref _made), results.Length) - 1]);
     }
+
+    private static PostQueue CreateQueue(IWebhookPoster poster, TimeProvider clock, TransformationScheduler? scheduler = null) =>
+        new(poster, new DeliveryLimiter(1, 1, clock), scheduler ?? new(), clock);
 
     private sealed class BrokenPoster : IWebhookPoster
     {

@@ -1,8 +1,8 @@
-using System.Text;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -11,7 +11,8 @@ namespace Webhook.Cluster.Operations;
 /// <summary>Operations on a subscription's events. A reference is an event id, or a sequence number such as <c>#17</c>.</summary>
 internal sealed class EventOperations(
     OperationRunner runner, SubscriptionClient client, EventSearch search, RefusedEvents refused, StatementReader statements,
-    Replayer replayer, RejectionSearch rejections, RecentEvents recent, EventCounter counter)
+    Replayer replayer, RejectionSearch rejections, RecentEvents recent, EventCounter counter,
+    TransformationScheduler transformations)
 {
     public Task<Result<EventList>> ListAsync(
         Caller caller, OperationTarget target, EventFilter filter, long? after, int limit, CancellationToken cancellation) =>
@@ -57,11 +58,22 @@ internal sealed class EventOperations(
     public Task<Result<Preview>> PreviewAsync(
         Caller caller, string id, string? expression, string? eventId, CancellationToken cancellation) =>
         runner.RunAsync<Preview>(caller, Operation.Preview, id, async () =>
-            SettingsRules.CheckTransformation(expression) is { } tooLong ? tooLong
-            : eventId is null ? (await client.AskAsync(new GetSubscription(id), cancellation))
-                .Map(_ => TransformationPreview.Apply(id, expression, SampleLesson.Payload, eventId))
-            : (await search.GetAsync(id, eventId, cancellation))
-                .Map(e => TransformationPreview.Apply(id, expression, Encoding.UTF8.GetBytes(e.Payload.GetRawText()), eventId)));
+        {
+            if (SettingsRules.CheckTransformation(expression) is { } tooLong)
+            {
+                return tooLong;
+            }
+
+            var payload = eventId is null
+                ? (await client.AskAsync(new GetSubscription(id), cancellation)).Map(_ => SampleLesson.Payload.ToArray())
+                : await search.GetPayloadAsync(id, eventId, cancellation);
+            if (payload.IsRejected)
+            {
+                return payload.Rejection;
+            }
+
+            return await transformations.PreviewAsync(id, expression, payload.Value, eventId, cancellation);
+        });
 
     public Task<Result<Replayed>> ReplayAsync(
         Caller caller, OperationTarget target, IReadOnlyList<string> references, CancellationToken cancellation = default) =>

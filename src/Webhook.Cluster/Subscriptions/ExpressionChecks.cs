@@ -13,11 +13,11 @@ internal static class ExpressionChecks
         + "in starts_with(user.ext_uid || '', 'A').";
 
     /// <summary>Returns the first error. An expression that is too long is left to <see cref="SettingsRules"/>.</summary>
-    public static CommandRejected? Check(SettingsChange change) =>
-        CheckTransformation(change.Transformation.Value) ?? CheckFilter(change.Filter.Value);
+    public static CommandRejected? Check(long budget, SettingsChange change) =>
+        CheckTransformation(budget, change.Transformation.Value) ?? CheckFilter(change.Filter.Value);
 
-    public static IEnumerable<string?> GetWarnings(SettingsChange change) =>
-        [GetTransformationWarning(change.Transformation.Value), GetFilterWarning(change.Filter.Value)];
+    public static string?[] GetWarnings(long budget, SettingsChange change) =>
+        [GetTransformationWarning(budget, change.Transformation.Value), GetFilterWarning(change.Filter.Value)];
 
     /// <summary>Rejects a filter that returns neither a Boolean nor null for the sample.</summary>
     public static CommandRejected? CheckFilter(string? expression)
@@ -44,7 +44,7 @@ internal static class ExpressionChecks
 
     private static string? GetFilterWarning(string? expression)
     {
-        if (string.IsNullOrWhiteSpace(expression))
+        if (string.IsNullOrWhiteSpace(expression) || SettingsRules.CheckFilter(expression) is not null)
         {
             return null;
         }
@@ -69,9 +69,9 @@ internal static class ExpressionChecks
     /// Returns a warning if the transformation fails or yields nulls for an event with only the required fields. Most real
     /// events lack some of the sample's fields.
     /// </summary>
-    private static string? GetTransformationWarning(string? expression)
+    private static string? GetTransformationWarning(long budget, string? expression)
     {
-        if (string.IsNullOrWhiteSpace(expression))
+        if (string.IsNullOrWhiteSpace(expression) || SettingsRules.CheckTransformation(expression) is not null)
         {
             return null;
         }
@@ -87,7 +87,7 @@ internal static class ExpressionChecks
             return $"Check the transformation. {advice}";
         }
 
-        var transformed = PayloadTransformer.Transform(expression, SampleLesson.Shortest);
+        var transformed = PayloadTransformer.TransformWithin(budget, expression, SampleLesson.Shortest);
         if (transformed.PreviewError is { } error)
         {
             return $"The transformation fails for events that have only the required fields, so they will be parked. {error}";
@@ -119,7 +119,7 @@ internal static class ExpressionChecks
     private static string ShortName(JsonProperty property) => Truncation.Shorten(property.Name, 100);
 
     /// <summary>Rejects a transformation that fails on the sample, since it would probably park every event.</summary>
-    private static CommandRejected? CheckTransformation(string? expression)
+    private static CommandRejected? CheckTransformation(long budget, string? expression)
     {
         if (string.IsNullOrWhiteSpace(expression) || SettingsRules.CheckTransformation(expression) is not null)
         {
@@ -127,7 +127,8 @@ internal static class ExpressionChecks
             return null;
         }
 
-        if (TransformationPreview.Apply("", expression, SampleLesson.Payload, eventId: null) is not { Error: { } error } failed)
+        var preview = TransformationPreview.Apply(budget, "", expression, SampleLesson.Payload, eventId: null);
+        if (preview is not { Error: { } error } failed)
         {
             return null;
         }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Delivery;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -10,16 +11,23 @@ namespace Webhook.Cluster.Subscriptions;
 /// <summary>Creates subscriptions and updates their settings, with a warning if the settings are unlikely to work.</summary>
 public sealed class SettingsWriter(
     SubscriptionClient client, SecretVault secrets, EgressPolicy guard, DeliveryPolicy policy, TimeProvider clock,
-    MemberVersions versions)
+    MemberVersions versions, TransformationScheduler transformations)
 {
     /// <summary>Returns what <see cref="StoreAsync"/> would reject in any state of the subscription, or null.</summary>
-    public CommandRejected? Validate(string id, SettingsChange change) =>
-        Prepare(id, change) is var prepared && prepared.IsRejected
-            ? prepared.Rejection
-            : Check(prepared.Value) ?? TlsSettingsRules.Normalize(prepared.Value, stored: null, clock.GetUtcNow()).Rejection;
+    public async Task<CommandRejected?> ValidateAsync(string id, SettingsChange change, CancellationToken cancellation)
+    {
+        var prepared = Prepare(id, change);
+        if (prepared.IsRejected)
+        {
+            return prepared.Rejection;
+        }
+
+        return await CheckAsync(id, prepared.Value, cancellation)
+            ?? TlsSettingsRules.Normalize(prepared.Value, stored: null, clock.GetUtcNow()).Rejection;
+    }
 
     /// <summary>
-    /// Like <see cref="Validate"/>, but returns the warning that <see cref="StoreAsync"/> would return, and lists undecryptable
+    /// Like <see cref="ValidateAsync"/>, but returns the warning that <see cref="StoreAsync"/> would return, and lists undecryptable
     /// secrets instead of rejecting them.
     /// </summary>
     public async Task<Result<SettingsDryRun>> DryRunAsync(string id, SettingsChange given, CancellationToken cancellation)
@@ -31,7 +39,7 @@ public sealed class SettingsWriter(
         }
 
         var change = SettingsRules.Trim(imported.Value.Change);
-        if (Check(change) is { } rejection)
+        if (await CheckAsync(id, change, cancellation) is { } rejection)
         {
             return rejection;
         }
@@ -61,7 +69,9 @@ public sealed class SettingsWriter(
             _ => current?.OAuth?.TokenUrl,
         };
         var dropped = DroppedSettings.WarningFor(reply.Value, change);
-        var (warning, kind) = GetWarning(change, change.CallbackUrl.Or(current?.CallbackUrl), tokenUrl, dropped);
+        var expressionWarnings = await GetExpressionWarningsAsync(id, change, cancellation);
+        var callbackUrl = change.CallbackUrl.Or(current?.CallbackUrl);
+        var (warning, kind) = GetWarning(change, callbackUrl, tokenUrl, dropped, expressionWarnings);
         return new SettingsDryRun(warning, imported.Value.Undecryptable) { ErrorKind = kind };
     }
 
@@ -76,14 +86,22 @@ public sealed class SettingsWriter(
 
         var change = prepared.Value;
         var (encrypted, rejection) = secrets.Encrypt(change);
-        rejection ??= CheckOnNode(change);
-        var reply = rejection ?? await client.AskAsync(command with { Change = encrypted }, cancellation);
+        rejection ??= await CheckOnNodeAsync(command.SubscriptionId, change, cancellation);
+        if (rejection is not null)
+        {
+            return rejection;
+        }
+
+        // The warnings may have to wait for their turn, which must not come between a change and its audit entry.
+        var expressionWarnings = await GetExpressionWarningsAsync(command.SubscriptionId, change, cancellation);
+        var reply = await client.AskAsync(command with { Change = encrypted }, cancellation);
         if (reply.Value is not { } stored)
         {
             return reply;
         }
 
-        var (warning, kind) = GetWarning(change, stored.View.CallbackUrl, stored.View.OAuth?.TokenUrl, stored.View.Warning);
+        var (warning, kind) = GetWarning(
+            change, stored.View.CallbackUrl, stored.View.OAuth?.TokenUrl, stored.View.Warning, expressionWarnings);
         return stored with { View = stored.View with { Warning = warning, ErrorKind = kind } };
     }
 
@@ -127,7 +145,7 @@ public sealed class SettingsWriter(
 
         // compat: 0.7
         // Older nodes cannot reply to GetSettings.
-        var reply = CheckOnNode(change) ?? await client.AskAsync(new GetSettings(id), cancellation);
+        var reply = await CheckOnNodeAsync(id, change, cancellation) ?? await client.AskAsync(new GetSettings(id), cancellation);
         if (reply.Rejection is { Reason: not CommandError.NotFound } rejection)
         {
             return rejection;
@@ -147,17 +165,23 @@ public sealed class SettingsWriter(
         return TlsSettingsRules.Normalize(change, stored, clock.GetUtcNow());
     }
 
-    private CommandRejected? Check(SettingsChange change) =>
-        SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? CheckOnNode(change);
+    private async Task<CommandRejected?> CheckAsync(string id, SettingsChange change, CancellationToken cancellation) =>
+        SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? await CheckOnNodeAsync(id, change, cancellation);
 
     /// <summary>The checks that the subscription's rules cannot make.</summary>
-    private CommandRejected? CheckOnNode(SettingsChange change) =>
-        ExpressionChecks.Check(change)
+    private async Task<CommandRejected?> CheckOnNodeAsync(string id, SettingsChange change, CancellationToken cancellation) =>
+        await EvaluateAsync(id, budget => ExpressionChecks.Check(budget, change), cancellation)
         ?? SettingsTable.CheckMembers(change, version => versions.FindOlderThan(version) is not null);
+
+    private Task<string?[]> GetExpressionWarningsAsync(string id, SettingsChange change, CancellationToken cancellation) =>
+        EvaluateAsync(id, budget => ExpressionChecks.GetWarnings(budget, change), cancellation);
+
+    private Task<T> EvaluateAsync<T>(string id, Func<long, T> evaluate, CancellationToken cancellation) =>
+        transformations.RunAsync(id, EvaluationKind.Interactive, evaluate, cancellation);
 
     /// <summary>Takes the URLs that apply after the change, because a blocked URL is reported even if it is unchanged.</summary>
     private (string? Warning, ErrorKind Kind) GetWarning(
-        SettingsChange change, string? callbackUrl, string? tokenUrl, string? droppedSettings)
+        SettingsChange change, string? callbackUrl, string? tokenUrl, string? droppedSettings, string?[] expressionWarnings)
     {
         var kind = ErrorKind.Other;
         string?[] warnings =
@@ -172,7 +196,7 @@ public sealed class SettingsWriter(
                 CertificateView.OfChain(change.ClientCertificate.Value), CertificateView.OfEach(change.TrustedCa.Value),
                 clock.GetUtcNow()),
             .. TlsSettingsRules.MissingRootWarnings(change.TrustedCa.Value),
-            .. ExpressionChecks.GetWarnings(change),
+            .. expressionWarnings,
         ];
         return (string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null, kind);
     }

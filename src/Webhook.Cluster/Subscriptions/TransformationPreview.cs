@@ -7,11 +7,17 @@ namespace Webhook.Cluster.Subscriptions;
 /// <summary>Previews a payload transformation before it is saved. Used by the API and the dashboard.</summary>
 internal static class TransformationPreview
 {
+    public static Task<Preview> PreviewAsync(
+        this TransformationScheduler scheduler, string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId,
+        CancellationToken cancellation) =>
+        scheduler.RunAsync(
+            id, EvaluationKind.Interactive, budget => Apply(budget, id, expression, payload, eventId), cancellation);
+
     /// <summary>
     /// Applies <paramref name="expression"/> to <paramref name="payload"/>; a blank expression returns the payload unchanged.
     /// <paramref name="id"/> is the subscription id, and <paramref name="eventId"/> is null for the sample.
     /// </summary>
-    public static Preview Apply(string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
+    public static Preview Apply(long budget, string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
     {
         if (string.IsNullOrWhiteSpace(expression))
         {
@@ -19,7 +25,7 @@ internal static class TransformationPreview
         }
 
         expression = InvisibleCharacters.Trim(expression);
-        var transformed = PayloadTransformer.Transform(expression, payload, eventId, subscriptionId: id);
+        var transformed = PayloadTransformer.TransformWithin(budget, expression, payload, eventId, subscriptionId: id);
         if (transformed.PreviewError is not { } error)
         {
             return new Preview(ParseJson(transformed.Body), null, null);

@@ -27,9 +27,9 @@ internal sealed class DedicatedThreadTaskScheduler(int maxThreads, string name, 
     }
 
     /// <summary>Runs <paramref name="call"/> on a dedicated thread. Continuations run on the thread pool.</summary>
-    public Task<T> RunAsync<T>(Func<T> call) =>
+    public Task<T> RunAsync<T>(Func<T> call, CancellationToken cancellation = default) =>
         Task.Factory.StartNew(
-            call, CancellationToken.None,
+            call, cancellation,
             TaskCreationOptions.DenyChildAttach | TaskCreationOptions.RunContinuationsAsynchronously, this);
 
     /// <inheritdoc />
@@ -64,7 +64,7 @@ internal sealed class DedicatedThreadTaskScheduler(int maxThreads, string name, 
 
         try
         {
-            new Thread(Work) { IsBackground = true, Name = name }.Start();
+            new Thread(Work) { IsBackground = true, Name = name }.UnsafeStart();
         }
         catch
         {

@@ -95,7 +95,13 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
     }
 
     /// <summary>Closes a connection that will not be reused, so that the HTTP client does not drain it.</summary>
-    public void CloseConnection() => _connection?.Dispose();
+    public void CloseConnection()
+    {
+        if (_connection is { } connection && connection.IsIdleAfter(this))
+        {
+            connection.Dispose();
+        }
+    }
 
     /// <summary>Parses as much of the recorded response as possible; null if no status line arrived.</summary>
     public HttpResponseMessage? ReadLeniently() =>

@@ -46,7 +46,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         {
             using var stream = new MemoryStream(Encoding.UTF8.GetBytes(text));
             Parser.Parse(stream, Encoding.UTF8, builder);
-            return new TransformationExpression(builder._parts.Single(), builder._meter, builder._event);
+            return new TransformationExpression(text, builder._parts.Single(), builder._meter, builder._event);
         }
         catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))
         {

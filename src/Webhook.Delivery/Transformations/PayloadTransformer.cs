@@ -19,7 +19,8 @@ public static class PayloadTransformer
     private const int MaxBodyBytes = 64 * 1024;
 
     /// <summary>
-    /// Applies <paramref name="expression"/> to <paramref name="payload"/>. Errors in either are returned, not thrown.
+    /// Applies <paramref name="expression"/> to <paramref name="payload"/>. Errors in either are returned, not thrown. A node
+    /// uses the <see cref="TransformationScheduler"/> instead, because this runs on the caller's thread.
     /// </summary>
     /// <param name="expression">The JMESPath expression.</param>
     /// <param name="payload">The event's JSON.</param>
@@ -29,13 +30,22 @@ public static class PayloadTransformer
     public static TransformedPayload Transform(
         string expression, ReadOnlyMemory<byte> payload, string? eventId = null, bool isTest = false, string subscriptionId = "")
     {
+        return TransformWithin(WorkMeter.TransformationBudget, expression, payload, eventId, isTest, subscriptionId);
+    }
+
+    /// <summary>Like <see cref="Transform"/>, with a budget from the <see cref="TransformationScheduler"/>.</summary>
+    /// <exception cref="TransformationException">The evaluation must be repeated with the whole budget.</exception>
+    internal static TransformedPayload TransformWithin(
+        long budget, string expression, ReadOnlyMemory<byte> payload, string? eventId = null, bool isTest = false,
+        string subscriptionId = "")
+    {
         try
         {
             var body = TransformationExpression.Parse(expression)
-                .Evaluate(payload, subscriptionId, eventId, isTest, WorkMeter.TransformationBudget, ToBody);
+                .Evaluate(payload, subscriptionId, eventId, isTest, budget, ToBody);
             return new TransformedPayload(body, null, null);
         }
-        catch (TransformationException e)
+        catch (TransformationException e) when (!NeedsWholeBudget(e, budget))
         {
             return new TransformedPayload(default, e.Message, e.Position) { PreviewError = e.PreviewMessage };
         }
@@ -45,8 +55,10 @@ public static class PayloadTransformer
     /// Counts the events for which the expression fails. They share one budget, because an editor asks after each keystroke. An
     /// event that needs more than its share stays unchecked.
     /// </summary>
-    public static (int Failed, int Unchecked) CountFailures(
-        string expression, IReadOnlyCollection<(string Id, ReadOnlyMemory<byte> Payload)> events, string subscriptionId)
+    /// <exception cref="TransformationException">The count must be repeated with the whole budget.</exception>
+    internal static (int Failed, int Unchecked) CountFailures(
+        long budget, string expression, IReadOnlyCollection<(string Id, ReadOnlyMemory<byte> Payload)> events,
+        string subscriptionId)
     {
         if (TransformationExpression.TryParse(expression) is not { } parsed)
         {
@@ -58,8 +70,12 @@ public static class PayloadTransformer
         {
             try
             {
-                var share = WorkMeter.TransformationBudget / events.Count;
+                var share = budget / events.Count;
                 parsed.Evaluate(payload, subscriptionId, id, isTest: false, share, ToBody);
+            }
+            catch (TransformationException e) when (NeedsWholeBudget(e, budget))
+            {
+                throw;
             }
             catch (TransformationException e) when (e.IsOverBudget)
             {
@@ -77,6 +93,9 @@ public static class PayloadTransformer
     /// <summary>Whether the expression is valid, but has no useful result for events that do not meet a condition.</summary>
     public static bool ActsAsFilter(string expression) =>
         TransformationExpression.TryParse(expression) is { Root.IsConditional: true };
+
+    private static bool NeedsWholeBudget(TransformationException failure, long budget) =>
+        failure.IsOverBudget && budget < WorkMeter.TransformationBudget;
 
     private static ReadOnlyMemory<byte> ToBody(JToken result)
     {

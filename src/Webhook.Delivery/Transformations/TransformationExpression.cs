@@ -6,11 +6,13 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery.Transformations;
 
-/// <summary>A parsed transformation or filter. Its functions share mutable state, so evaluations run one at a time.</summary>
+/// <summary>A parsed transformation or filter. Its functions share mutable state, so it serves one evaluation at a time.</summary>
+/// <param name="source">The expression's text.</param>
 /// <param name="expression">The root of the expression tree.</param>
 /// <param name="meter">Limits the work of each evaluation.</param>
 /// <param name="current">Passes the current event to the custom functions.</param>
-internal sealed class TransformationExpression(MeteredExpression expression, WorkMeter meter, TransformedEvent current)
+internal sealed class TransformationExpression(
+    string source, MeteredExpression expression, WorkMeter meter, TransformedEvent current)
 {
     /// <summary>
     /// Parsed expressions, keyed by the string instance in a subscription's settings. Each is parsed once, and garbage-collected
@@ -45,19 +47,26 @@ internal sealed class TransformationExpression(MeteredExpression expression, Wor
     public T Evaluate<T>(
         ReadOnlyMemory<byte> payload, string subscriptionId, string? eventId, bool isTest, long budget, Func<JToken, T> read)
     {
+        if (!_gate.TryEnter())
+        {
+            // The other evaluation may be costly, so parse a copy instead of blocking this thread.
+            return ExpressionBuilder.Build(source).Evaluate(payload, subscriptionId, eventId, isTest, budget, read);
+        }
+
         try
         {
             using var document = JsonDocument.Parse(payload);
-            lock (_gate)
-            {
-                meter.Restart(budget);
-                current.Set(subscriptionId, eventId ?? "test-1", isTest || eventId is null);
-                return read(expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken());
-            }
+            meter.Restart(budget);
+            current.Set(subscriptionId, eventId ?? "test-1", isTest || eventId is null);
+            return read(expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken());
         }
         catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))
         {
             throw new TransformationException("The expression cannot process this event's values.", cause: e);
+        }
+        finally
+        {
+            _gate.Exit();
         }
     }
 }

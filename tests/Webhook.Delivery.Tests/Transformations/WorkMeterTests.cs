@@ -100,7 +100,8 @@ public class WorkMeterTests
     public void A_preview_of_many_events_shares_one_budget(string expression, int failed, int notChecked)
     {
         var events = Enumerable.Range(0, 50).Select(i => ($"event-{i}", (ReadOnlyMemory<byte>)SampleLesson.Payload)).ToList();
-        Assert.Equal((failed, notChecked), PayloadTransformer.CountFailures(expression, events, "customer-1"));
+        var counts = PayloadTransformer.CountFailures(WorkMeter.TransformationBudget, expression, events, "customer-1");
+        Assert.Equal((failed, notChecked), counts);
     }
 
     [Fact]

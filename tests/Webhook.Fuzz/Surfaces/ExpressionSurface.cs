@@ -9,6 +9,8 @@ namespace Webhook.Fuzz.Surfaces;
 /// <summary>An expression as a filter and as a transformation: the checks on saving, the linter and the preview.</summary>
 internal sealed class ExpressionSurface : Surface
 {
+    private const long Budget = WorkMeter.TransformationBudget;
+
     /// <summary>Work that grows faster than its input only shows on long values.</summary>
     private static readonly byte[] LongPayload = Encoding.UTF8.GetBytes($$"""
         {
@@ -31,13 +33,14 @@ internal sealed class ExpressionSurface : Surface
 
         var filtered = PayloadFilter.Evaluate(expression, LongPayload);
         Promise(filtered.Error is null || !filtered.LeavesOut, "A filter that fails leaves no event out.");
-        var preview = TransformationPreview.Apply("customer-1", expression, LongPayload, "event-1");
+        var preview = TransformationPreview.Apply(Budget, "customer-1", expression, LongPayload, "event-1");
         Promise(preview.Result is not null || preview.Error is { Length: > 0 }, "A preview has a result or an error.");
     }
 
     private static void Save(SettingsChange change)
     {
-        var message = ExpressionChecks.Check(change)?.Detail ?? string.Concat(ExpressionChecks.GetWarnings(change));
+        var message = ExpressionChecks.Check(Budget, change)?.Detail
+            ?? string.Concat(ExpressionChecks.GetWarnings(Budget, change));
         Promise(message.Length <= 64 * 1024, "Errors and warnings are no larger than an event.");
     }
 }

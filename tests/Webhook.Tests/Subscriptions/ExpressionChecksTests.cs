@@ -9,6 +9,8 @@ namespace Webhook.Tests.Subscriptions;
 [HasSystemTests]
 public sealed class ExpressionChecksTests
 {
+    private const long Budget = WorkMeter.TransformationBudget;
+
     [Fact]
     public Task Any_expression_is_evaluated_previewed_and_checked_with_bounded_work() => CheckAsync(Enumerable.Range(0, 40));
 
@@ -23,9 +25,9 @@ public sealed class ExpressionChecksTests
     public void Text_joined_with_plus_is_saved_with_a_warning_that_names_join(string transformation)
     {
         var change = SettingsChange.None with { Transformation = transformation };
-        var warning = string.Concat(ExpressionChecks.GetWarnings(change));
+        var warning = string.Concat(ExpressionChecks.GetWarnings(Budget, change));
 
-        Assert.Null(ExpressionChecks.Check(change));
+        Assert.Null(ExpressionChecks.Check(Budget, change));
         Assert.Contains("join(", warning, StringComparison.Ordinal);
         Assert.DoesNotContain("default", warning, StringComparison.Ordinal);
     }
@@ -56,8 +58,10 @@ public sealed class ExpressionChecksTests
     }
 
     private static string Save(SettingsChange change) =>
-        ExpressionChecks.Check(change)?.Detail ?? string.Concat(ExpressionChecks.GetWarnings(change));
+        ExpressionChecks.Check(Budget, change)?.Detail ?? string.Concat(ExpressionChecks.GetWarnings(Budget, change));
 
     private static string? Preview(string expression, byte[] payload) =>
-        TransformationPreview.Apply("", expression, payload, eventId: null).Result is { } json ? DisplayText.Format(json) : null;
+        TransformationPreview.Apply(Budget, "", expression, payload, eventId: null).Result is { } json
+            ? DisplayText.Format(json)
+            : null;
 }

@@ -51,7 +51,13 @@ internal static class SettingsEndpoints
     private static async Task<IResult> ValidateAsync(string id, HttpContext context, SettingsWriter settings)
     {
         var (change, problem) = await PutBody.ReadAsync(id, context);
-        return problem ?? (settings.Validate(id, change) is { } rejection ? Problem.From(rejection) : Results.NoContent());
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        var rejection = await settings.ValidateAsync(id, change, context.RequestAborted);
+        return rejection is null ? Results.NoContent() : Problem.From(rejection);
     }
 
     private static async Task<IResult> DryRunAsync(string id, HttpContext context, SettingsWriter settings)

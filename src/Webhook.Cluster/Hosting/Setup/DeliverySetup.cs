@@ -33,6 +33,7 @@ internal static class DeliverySetup
             .AddSingleton(s => new DeliveryLimiter(
                 s.GetRequiredService<DeliveryOptions>().MaxInFlightPerNode,
                 s.GetRequiredService<DeliveryOptions>().MaxInFlightPerHost, s.GetRequiredService<TimeProvider>()))
+            .AddSingleton<TransformationScheduler>()
             .AddSingleton<IPostQueue, PostQueue>();
     }
 

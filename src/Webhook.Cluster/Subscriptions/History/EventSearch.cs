@@ -11,7 +11,8 @@ namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Searches a subscription's events: queued and parked events in the actor, all others in the journal.</summary>
 public sealed class EventSearch(
-    SubscriptionClient client, EventHistory history, SecretVault vault, DeliveryPolicy policy, TimeProvider clock)
+    SubscriptionClient client, EventHistory history, SecretVault vault, DeliveryPolicy policy, TimeProvider clock,
+    TransformationScheduler transformations)
 {
     private const string UnknownId =
         "No event with this id is stored. If it was delivered or dropped before the retention period, or erased, its payload "
@@ -98,7 +99,8 @@ public sealed class EventSearch(
 
         var (view, payload, trail, timeline, isIncomplete, found) = reply.Value;
         var json = JsonElement.Parse(payload.Span);
-        var (curl, powerShell) = BuildCommands(subscription.Value, found, view.EventId, view.Number, json.GetRawText());
+        var (curl, powerShell) = await BuildCommandsAsync(
+            subscription.Value, found, view.EventId, view.Number, json.GetRawText(), cancellation);
         return new EventDetail(
             view.EventId, view.State, view.AcceptedAt!.Value, view.DeliveredAt, view.Refusals, view.NextDueAt, json,
             trail?.Attempts ?? [], curl)
@@ -110,6 +112,10 @@ public sealed class EventSearch(
             Delay = DelayRules.Describe(timeline, subscription.Value.Outages ?? [], policy.Interval),
         };
     }
+
+    /// <summary>Unlike <see cref="GetAsync"/>, this does not wait for the stored transformation.</summary>
+    internal async Task<Result<byte[]>> GetPayloadAsync(string id, string reference, CancellationToken cancellation) =>
+        (await ReadEventAsync(id, reference, cancellation)).Map(stored => stored.Payload.ToArray());
 
     /// <summary>Sections are read in turn, so an event that moves on meanwhile is in two. The later one is current.</summary>
     internal static void AddSection(List<EventView> events, IReadOnlyList<EventView> section)
@@ -223,13 +229,18 @@ public sealed class EventSearch(
     }
 
     /// <summary>Builds commands that reproduce the POST, or a shell comment if the transformation fails.</summary>
-    private (string Curl, string PowerShell) BuildCommands(
-        SubscriptionView subscription, EventFound found, string eventId, long number, string payload)
+    private async Task<(string Curl, string PowerShell)> BuildCommandsAsync(
+        SubscriptionView subscription, EventFound found, string eventId, long number, string payload,
+        CancellationToken cancellation)
     {
         if (found.Transformation is { } expression)
         {
-            var transformed = PayloadTransformer.Transform(
-                expression, Encoding.UTF8.GetBytes(payload), eventId, isTest: false, subscription.Id);
+            var bytes = Encoding.UTF8.GetBytes(payload);
+            var transformed = await transformations.RunAsync(
+                subscription.Id,
+                EvaluationKind.Interactive,
+                budget => PayloadTransformer.TransformWithin(budget, expression, bytes, eventId, isTest: false, subscription.Id),
+                cancellation);
             if (transformed.Error is { } error)
             {
                 var comment = $"# The transformation failed, so there is nothing to send. {error.ReplaceLineEndings(" ")}";

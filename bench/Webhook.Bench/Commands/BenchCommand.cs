@@ -28,6 +28,11 @@ internal static class BenchCommand
         var database = Option(
             "--database", "name", "PostgreSql, Sqlite, or MariaDb (failover, --grown)", DatabaseKind.PostgreSql);
         var nodes = Option("--nodes", "count", "Cluster size", 1).Within(1);
+        var customers = Option<CustomerKind[]>(
+            "--customer", "kinds", "A kind from below, or several to compare", [CustomerKind.Typical]);
+        customers.Arity = ArgumentArity.OneOrMore;
+        var production = new Option<bool>("--production") { Description = "Use TLS, API keys and a secrets certificate" };
+        var errorPage = new Option<bool>("--error-page") { Description = "Failing endpoints return an HTML page" };
         var rounds = Option("--rounds", "count", "Rounds to measure", 5).Within(1);
         var events = Option<long?>("--events", "count", "Events per round (steady: per warm-up load)").Within(1);
         var subscriptions = Option<long?>("--subscriptions", "count", "Number of subscriptions").Within(1);
@@ -57,8 +62,8 @@ internal static class BenchCommand
         var output = Option<string?>("--output", "file", "Save every round's figures as JSON");
         var root = new RootCommand("Measures the throughput, latency and cost of a cluster on this machine.")
         {
-            scenario, database, nodes, rounds, events, subscriptions, grown, inFlight, rates, transports, seconds, minutes,
-            heap, faults, waiting, settings, program, output,
+            scenario, database, nodes, customers, production, errorPage, rounds, events, subscriptions, grown, inFlight, rates,
+            transports, seconds, minutes, heap, faults, waiting, settings, program, output,
         };
         root.Validators.Add(result =>
         {
@@ -69,10 +74,23 @@ internal static class BenchCommand
                 result.AddError(error);
             }
 
-            if (result.GetResult(minutes) is not null
-                && AllScenarios.List.FirstOrDefault(s => names.Contains(s.Name) && s is not ThroughputScenario) is { } other)
+            var scenarios = AllScenarios.List.Where(s => names.Contains(s.Name)).ToList();
+            var other = scenarios.Find(s => s is not ThroughputScenario);
+            var isSustained = result.GetResult(minutes) is not null;
+            if (isSustained && other is not null)
             {
                 result.AddError($"--minutes: {other.Name} has no sustained load. Use a scenario such as many or distant.");
+            }
+
+            if (result.GetResult(customers)?.Tokens.Count > 1 && (isSustained || other is not null))
+            {
+                result.AddError("--customer: to compare kinds, use a scenario such as many or distant, without --minutes.");
+            }
+
+            var databaseName = result.GetResult(database)?.Tokens is [var name] ? name.Value : null;
+            if (result.GetResult(production) is { Implicit: false } && FindProductionError(scenarios, databaseName) is { } reason)
+            {
+                result.AddError(reason);
             }
         });
         var help = root.Options.OfType<HelpOption>().Single();
@@ -89,6 +107,9 @@ internal static class BenchCommand
                 parsed.GetValue(events), parsed.GetValue(subscriptions) ?? grownSubscriptions, parsed.GetValue(inFlight),
                 parsed.GetValue(output), parsed.GetValue(settings) ?? [])
             {
+                Customers = [.. parsed.GetRequiredValue(customers).Distinct()],
+                Production = parsed.GetValue(production),
+                ErrorPage = parsed.GetValue(errorPage),
                 Grown = parsed.GetValue(grown),
                 Rates = parsed.GetRequiredValue(rates),
                 Transports = parsed.GetRequiredValue(transports),
@@ -106,9 +127,26 @@ internal static class BenchCommand
                 return BenchRun.RunAsync(sustained, chosen with { Rounds = 1 }, cancellation);
             }
 
+            if (chosen.Customers.Count > 1)
+            {
+                return BenchRun.RunAsync(new CustomerComparison((ThroughputScenario)scenarios[0]), chosen, cancellation);
+            }
+
             return BenchRun.RunAsync(scenarios, chosen, cancellation);
         });
         return root;
+    }
+
+    private static string? FindProductionError(List<Scenario> scenarios, string? database)
+    {
+        if (Enum.TryParse<DatabaseKind>(database, ignoreCase: true, out var kind) && kind != DatabaseKind.PostgreSql)
+        {
+            return "--production needs --database PostgreSql.";
+        }
+
+        return scenarios.Find(s => s is Failover or FromRelay or WaitingRows) is { } other
+            ? $"--production: the senders of {other.Name} have no credentials. Use a scenario such as many or steady."
+            : null;
     }
 
     private static string? FindGrownError(List<string> scenarios, bool isGrown, string? subscriptions)
@@ -154,6 +192,9 @@ internal static class BenchCommand
                 output.WriteLine($"  {scenario.Name.PadRight(width)}  {scenario.Description}");
             }
 
+            output.WriteLine();
+            output.WriteLine("Customers:");
+            output.WriteLine($"  {string.Join(", ", Enum.GetNames<CustomerKind>())}");
             output.WriteLine();
             output.WriteLine("Faults:");
             foreach (var names in Failover.FaultNames.Chunk(3))

@@ -1,4 +1,5 @@
 using Webhook.Bench.Processes;
+using Webhook.Bench.Running;
 
 namespace Webhook.Bench.Commands;
 
@@ -35,6 +36,15 @@ internal sealed record BenchSettings(
     public static readonly int[] DefaultRates = [50, 500, 2_000];
 
     public static readonly Transport[] DefaultTransports = [Transport.Remoting, Transport.HttpSingle];
+
+    /// <summary>One kind of customer, or several to compare with the first.</summary>
+    public IReadOnlyList<CustomerKind> Customers { get; init; } = [CustomerKind.Typical];
+
+    /// <summary>Whether the cluster gets a <see cref="ProductionSetup"/>.</summary>
+    public bool Production { get; init; }
+
+    /// <summary>Whether failing endpoints return an HTML page instead of an empty body.</summary>
+    public bool ErrorPage { get; init; }
 
     /// <summary>The rates of the <c>steady</c> scenario, in events a second.</summary>
     public IReadOnlyList<int> Rates { get; init; } = DefaultRates;

@@ -18,6 +18,9 @@ internal static class EndpointPaths
     /// <summary>As <see cref="Well"/>, but 200 ms later.</summary>
     public const string Slow = "/slow";
 
+    /// <summary>A new OAuth token.</summary>
+    public const string Token = "/token";
+
     /// <summary>No answer at all.</summary>
     public const string Hanging = "/hanging";
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Net;
+using System.Net.Mime;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
@@ -22,17 +23,20 @@ internal static class EndpointRole
         var arrivals = new Option<string>("--arrivals") { Required = true };
         var failures = new Option<string>("--failures") { Required = true };
         var certificate = new Option<string>("--certificate") { Required = true };
-        var command = new Command(Name, "The endpoint process that a run starts") { arrivals, failures, certificate };
+        var errorPage = new Option<bool>("--error-page");
+        var command = new Command(Name, "The endpoint process that a run starts") { arrivals, failures, certificate, errorPage };
         command.Hidden = true;
-        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(arrivals), parsed.GetRequiredValue(failures), parsed.GetRequiredValue(certificate)));
+        command.SetAction((parsed, _) => RunAsync(
+            parsed.GetRequiredValue(arrivals), parsed.GetRequiredValue(failures), parsed.GetRequiredValue(certificate),
+            parsed.GetValue(errorPage)));
         return command;
     }
 
-    private static async Task<int> RunAsync(string arrivalsPath, string failuresPath, string certificatePath)
+    private static async Task<int> RunAsync(string arrivalsPath, string failuresPath, string certificatePath, bool hasErrorPage)
     {
         using var arrivals = TimesFile.Open(arrivalsPath);
         using var failures = TimesFile.Open(failuresPath);
-        using var certificate = Certificate();
+        using var certificate = CreateCertificate();
         await File.WriteAllTextAsync(certificatePath, certificate.ExportCertificatePem());
         var (port, securePort) = (Ports.Free(), Ports.Free());
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -43,25 +47,33 @@ internal static class EndpointRole
             kestrel.Listen(IPAddress.Loopback, securePort, listen => listen.UseHttps(certificate));
         });
         await using var app = builder.Build();
-        app.Run(context => AnswerAsync(context, arrivals, failures));
+        app.Run(context => AnswerAsync(context, arrivals, failures, hasErrorPage));
         await app.StartAsync();
         Console.WriteLine($"{port} {securePort}");
         await Console.In.ReadLineAsync();
         return 0;
     }
 
-    private static async Task AnswerAsync(HttpContext context, TimesFile arrivals, TimesFile failures)
+    private static async Task AnswerAsync(HttpContext context, TimesFile arrivals, TimesFile failures, bool hasErrorPage)
     {
         await context.Request.BodyReader.CopyToAsync(Stream.Null);
         switch (context.Request.Path.Value)
         {
             case EndpointPaths.Hanging:
                 await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                break;
+                return;
+            case EndpointPaths.Token:
+                await WriteAsync(context.Response, MediaTypeNames.Application.Json, EndpointBodies.Token());
+                return;
             case EndpointPaths.Gated when !arrivals.IsOpen:
                 Note(context, failures);
                 context.Response.StatusCode = StatusCodes.Status500InternalServerError;
-                break;
+                if (hasErrorPage)
+                {
+                    await WriteAsync(context.Response, MediaTypeNames.Text.Html, EndpointBodies.ErrorPage());
+                }
+
+                return;
             case EndpointPaths.Plain:
                 break;
             case EndpointPaths.Closing:
@@ -80,6 +92,15 @@ internal static class EndpointRole
                 Note(context, arrivals);
                 break;
         }
+
+        await WriteAsync(context.Response, MediaTypeNames.Application.Json, EndpointBodies.Success());
+    }
+
+    private static Task WriteAsync(HttpResponse response, string contentType, string asciiBody)
+    {
+        response.ContentType = contentType;
+        response.ContentLength = asciiBody.Length;
+        return response.WriteAsync(asciiBody);
     }
 
     private static void Note(HttpContext context, TimesFile times)
@@ -90,8 +111,8 @@ internal static class EndpointRole
         }
     }
 
-    /// <summary>Signed by itself: whoever trusts it finds it as its own authority.</summary>
-    private static X509Certificate2 Certificate()
+    /// <summary>A self-signed certificate for <c>localhost</c>.</summary>
+    public static X509Certificate2 CreateCertificate()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);

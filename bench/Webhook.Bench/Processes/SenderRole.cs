@@ -63,25 +63,37 @@ internal static class SenderRole
         var contacts = new Option<string[]>("--contact") { AllowMultipleArgumentsPerToken = true, Required = true };
         var url = new Option<string>("--url") { Required = true };
         var times = new Option<string>("--times") { Required = true };
-        var command = new Command(Name, "The sender process that a run starts") { contacts, url, times };
+        var certificates = new Option<string?>("--certificates");
+        var key = new Option<string?>("--key");
+        var command = new Command(Name, "The sender process that a run starts") { contacts, url, times, certificates, key };
         command.Hidden = true;
-        command.SetAction((parsed, _) => RunAsync(parsed.GetRequiredValue(contacts), parsed.GetRequiredValue(url), parsed.GetRequiredValue(times)));
+        command.SetAction((parsed, _) => RunAsync(
+            parsed.GetRequiredValue(contacts), parsed.GetRequiredValue(url), parsed.GetRequiredValue(times),
+            parsed.GetValue(certificates), parsed.GetValue(key)));
         return command;
     }
 
-    private static async Task<int> RunAsync(string[] contacts, string url, string path)
+    private static async Task<int> RunAsync(string[] contacts, string url, string path, string? certificates, string? key)
     {
         using var receipts = TimesFile.Open(path);
-        await using var remoting = Connect(new LessonEventSenderOptions { ContactPoints = contacts });
+        var tls = certificates is null ? null : new SenderTlsOptions
+        {
+            CertificatePath = Path.Combine(certificates, "sender.pfx"),
+            AuthorityPath = Path.Combine(certificates, "authority.pem"),
+        };
+        await using var remoting = Connect(new LessonEventSenderOptions { ContactPoints = contacts, Tls = tls });
         // Created on first use, so that its timers do not count in other scenarios.
         LessonEventSender? overHttp = null;
         using var handler = new SocketsHttpHandler { MaxConnectionsPerServer = MaxConnections };
         using var http = new HttpClient(handler) { BaseAddress = new Uri(url) };
+        http.DefaultRequestHeaders.Authorization = key is null ? null : new("Bearer", key);
         try
         {
             return await RoleProcess.ServeAsync<SendOrder, SendAnswer>(order =>
             {
-                var sender = order.Transport == Transport.Http ? overHttp ??= Connect(new LessonEventSenderOptions { Url = url }) : remoting;
+                var sender = order.Transport == Transport.Http
+                    ? overHttp ??= Connect(new LessonEventSenderOptions { Url = url, ApiKey = key })
+                    : remoting;
                 return new Sending(sender, http, receipts, order).RunAsync();
             });
         }

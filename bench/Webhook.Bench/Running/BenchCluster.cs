@@ -1,10 +1,13 @@
 using System.Diagnostics;
+using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using Spectre.Console;
 using Webhook.Bench.Commands;
 using Webhook.Bench.Measuring;
 using Webhook.Bench.Processes;
 using Webhook.Bench.Scenarios;
+using Webhook.Cluster.Security.Encryption;
+using Webhook.Domain;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
@@ -29,6 +32,8 @@ internal sealed class BenchCluster : IAsyncDisposable
     private LateProxy? _proxy;
     private MySqlServer? _mariaDb;
     private Database? _database;
+    private ProductionSetup? _production;
+    private SecretVault? _vault;
     private readonly Dictionary<string, string> _environment;
     private string[] _endpointPorts = [];
     private long _nextEvent;
@@ -45,6 +50,9 @@ internal sealed class BenchCluster : IAsyncDisposable
         Failures = TimesFile.Create(FailuresPath, EventsAtMost);
         Receipts = TimesFile.Create(ReceiptsPath, EventsAtMost);
     }
+
+    /// <summary>Applies to the subscriptions that are created or changed from now on.</summary>
+    public CustomerKind Customer { get; set; }
 
     public PostgresServer? Postgres { get; private set; }
 
@@ -75,6 +83,8 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>When the sender had each event's receipt.</summary>
     public TimesFile Receipts { get; }
 
+    private string SqliteFolder => Path.Combine(_folder, "data");
+
     private string ArrivalsPath => Path.Combine(_folder, "arrivals");
 
     private string FailuresPath => Path.Combine(_folder, "failures");
@@ -85,7 +95,7 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     public static async Task<BenchCluster> StartAsync(BenchSettings settings, Scenario scenario, CancellationToken cancellation)
     {
-        var cluster = new BenchCluster();
+        var cluster = new BenchCluster { Customer = settings.Customers[0] };
         try
         {
             await cluster.StartProcessesAsync(settings, scenario, cancellation);
@@ -159,9 +169,22 @@ internal sealed class BenchCluster : IAsyncDisposable
         SubscribeToAsync(first, count, UrlOf(path), maxInFlight, cancellation);
 
     /// <summary>The same for any URL.</summary>
-    public Task SubscribeToAsync(long first, long count, string url, int maxInFlight, CancellationToken cancellation) => Parallel.ForAsync(
-        first, first + count, new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellation }, async (number, _) =>
-            await _nodes[(int)(number % _nodes.Count)].CreateSubscriptionAsync(EventIds.Subscription(number), url, maxInFlight));
+    public Task SubscribeToAsync(long first, long count, string url, int maxInFlight, CancellationToken cancellation)
+    {
+        var options = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellation };
+        return Parallel.ForAsync(first, first + count, options, async (number, _) =>
+        {
+            var body = CustomerSettings.ToPutBody(SettingsOf(number, url) with { MaxInFlight = maxInFlight });
+            await _nodes[(int)(number % _nodes.Count)].PutSubscriptionAsync(EventIds.Subscription(number), body);
+        });
+    }
+
+    /// <summary>A subscription's settings as a node would store them, encrypted with the nodes' key.</summary>
+    public SubscriptionSettings EncryptedSettingsOf(long number, string path)
+    {
+        _vault ??= OpenVault();
+        return SettingsOf(number, UrlOf(path)).SelectSecrets(_vault.Encrypt);
+    }
 
     /// <summary>Pauses or resumes subscriptions by their number.</summary>
     public Task SteerAsync(long first, long count, string call, CancellationToken cancellation) => Parallel.ForAsync(first, first + count, cancellation, async (number, _) =>
@@ -229,6 +252,16 @@ internal sealed class BenchCluster : IAsyncDisposable
         RemoveNewestNode();
     }
 
+    private SubscriptionSettings SettingsOf(long number, string url) =>
+        CustomerSettings.Create(Customer, number, url, UrlOf(EndpointPaths.Token));
+
+    private SecretVault OpenVault()
+    {
+        var options = new SecretsOptions { CertificatePath = _production?.SecretsCertificate };
+        var keys = new KeyRing(options, Database.Provider == DatabaseProvider.Sqlite ? SqliteFolder : null, Database);
+        return new SecretVault(() => keys.Load(NullLoggerFactory.Instance), TimeProvider.System);
+    }
+
     private void RemoveNewestNode()
     {
         _nodes[^1].Dispose();
@@ -238,7 +271,8 @@ internal sealed class BenchCluster : IAsyncDisposable
     private async Task StartProcessesAsync(BenchSettings settings, Scenario scenario, CancellationToken cancellation)
     {
         _endpoint = RoleProcess.Start(
-            EndpointRole.Name, _environment, "--arrivals", ArrivalsPath, "--failures", FailuresPath, "--certificate", CertificatePath);
+            EndpointRole.Name, _environment, "--arrivals", ArrivalsPath, "--failures", FailuresPath,
+            "--certificate", CertificatePath, $"--error-page={settings.ErrorPage}");
         _endpointPorts = (await _endpoint.LineAsync(cancellation)).Split(' ');
         ReferenceSeconds = settings.ReferenceSeconds;
         Plain = RoleProcess.Start(PlainRole.Name, _environment);
@@ -266,19 +300,26 @@ internal sealed class BenchCluster : IAsyncDisposable
             Settings = [.. scenario.NodeSettings, .. settings.Settings],
         }).Select(AddLinks).ToList();
         string[] seeds = setups.Count == 1 ? [] : [.. setups.Select(s => s.ContactPoint)];
-        _nodes.AddRange(setups.Select(s => new NodeProcess(s with { SeedNodes = seeds, Program = settings.Program ?? s.Program })));
+        _nodes.AddRange(setups
+            .Select(setup => setup with { SeedNodes = seeds, Program = settings.Program ?? setup.Program })
+            .Select(setup => new NodeProcess(_production?.ApplyTo(setup) ?? setup)));
         foreach (var node in _nodes)
         {
             await node.StartAsync(cancellation: cancellation);
         }
 
-        _sender = RoleProcess.Start(SenderRole.Name, _environment, ["--times", ReceiptsPath, "--url", _nodes[0].Setup.Url.AbsoluteUri, "--contact", .. _nodes.Select(n => n.ContactPoint)]);
+        string[] senderArguments =
+        [
+            "--times", ReceiptsPath, "--url", _nodes[0].Setup.Url.AbsoluteUri, .. _production?.SenderArguments ?? [],
+            "--contact", .. _nodes.Select(node => node.ContactPoint),
+        ];
+        _sender = RoleProcess.Start(SenderRole.Name, _environment, senderArguments);
     }
 
     /// <summary>Starts or creates the database, and gives it the history that the run needs.</summary>
     private async Task<NodeDatabase> StartDatabaseAsync(BenchSettings settings, Scenario scenario, CancellationToken cancellation)
     {
-        var database = NodeDatabase.Sqlite(Path.Combine(_folder, "data", "webhook.db"));
+        var database = NodeDatabase.Sqlite(Path.Combine(SqliteFolder, "webhook.db"));
         if (settings.Database == DatabaseKind.MariaDb)
         {
             _mariaDb = settings.Grown is null
@@ -289,6 +330,11 @@ internal sealed class BenchCluster : IAsyncDisposable
         else if (settings.Database == DatabaseKind.PostgreSql)
         {
             Postgres = await PostgresServer.StartNewAsync();
+            if (settings.Production)
+            {
+                _production = await ProductionSetup.CreateAsync(Path.Combine(_folder, "certificates"), Postgres);
+            }
+
             await scenario.PrepareDatabaseAsync(Postgres, cancellation);
             database = Postgres.Database;
         }
@@ -301,7 +347,8 @@ internal sealed class BenchCluster : IAsyncDisposable
         {
             AnsiConsole.MarkupLineInterpolated($"Writing the history of {history.Events.Count:N0} subscriptions");
             Arrivals.IsOpen = true;
-            await HistorySeed.WriteAsync(Database, history, UrlOf(EndpointPaths.Gated), cancellation);
+            await HistorySeed.WriteAsync(
+                Database, history, number => EncryptedSettingsOf(number, EndpointPaths.Gated), cancellation);
             var size = await DatabaseSize.BytesAsync(Database, cancellation);
             AnsiConsole.MarkupLineInterpolated($"The database has {size / 1e6:N0} MB");
         }

@@ -55,7 +55,8 @@ internal static class BenchRun
     private static async Task<List<Figures>> RunRoundsAsync(
         BenchCluster cluster, Scenario scenario, BenchSettings settings, CancellationToken cancellation)
     {
-        var setup = $"{settings.Database}, {settings.Nodes} node(s), {settings.Rounds} round(s)";
+        var customers = string.Join(", ", settings.Customers);
+        var setup = $"{settings.Database}, {settings.Nodes} node(s), {settings.Rounds} round(s); customers: {customers}";
         // A description names the scenario's own sizes.
         var description = settings.Grown is null ? scenario.Description : "On a grown platform";
         AnsiConsole.MarkupLineInterpolated($"[bold]{scenario.Name}[/]: {description}; {setup}");

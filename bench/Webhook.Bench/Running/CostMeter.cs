@@ -49,6 +49,8 @@ internal sealed class CostMeter
     public static async Task<DatabaseWork?> WorkAsync(BenchCluster cluster) =>
         cluster.Postgres is { } server ? await DatabaseWork.NowAsync(server.ConnectionString) : null;
 
+    public static double NodeCpuSeconds(BenchCluster cluster) => Costs(cluster)["nodes"].CpuSeconds;
+
     public static Dictionary<string, ProcessCost> Costs(BenchCluster cluster)
     {
         var costs = new Dictionary<string, ProcessCost>(StringComparer.Ordinal)

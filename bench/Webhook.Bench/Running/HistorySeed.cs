@@ -1,9 +1,6 @@
-using LinqToDB.Data;
-using LinqToDB.Mapping;
-using Webhook.Cluster.Actors;
-using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Sweeps;
+using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
@@ -33,17 +30,16 @@ internal sealed record HistoryShape(IReadOnlyList<int> Events, TimeSpan PayloadP
 /// <summary>Writes subscriptions and their delivered events straight into a database, in the node's formats.</summary>
 internal static class HistorySeed
 {
-    private const int RecordsPerTransaction = 2_000;
-    private const int SubscriptionsPerTransaction = 100;
-
-    public static async Task WriteAsync(Database database, HistoryShape shape, string url, CancellationToken cancellation)
+    public static async Task WriteAsync(
+        Database database, HistoryShape shape, Func<long, SubscriptionSettings> settingsOf, CancellationToken cancellation)
     {
         await DatabaseSchema.CreateAsync(database, [SubscriptionListTable.Definition, SweepTable.Definition], cancellation);
         var now = DateTimeOffset.UtcNow;
-        var customers = shape.Events.Select((_, index) => new SeededCustomer(index, shape, url, now)).ToList();
-        await CopyAsync(database, Interleave(customers).Chunk(RecordsPerTransaction), cancellation);
-        await CopyAsync(database, customers.Select(c => SnapshotOf(c, now)).Chunk(SubscriptionsPerTransaction), cancellation);
-        foreach (var rows in customers.Select(customer => customer.ListRow).Chunk(SubscriptionsPerTransaction))
+        var customers = shape.Events.Select((_, index) => new SeededCustomer(index, shape, settingsOf(index), now)).ToList();
+        await SeedRows.CopyAsync(database, Interleave(customers).Chunk(SeedRows.RecordsPerTransaction), cancellation);
+        var snapshots = customers.Select(customer => SeedRows.FromSnapshot(customer.Id, customer.Snapshot()));
+        await SeedRows.CopyAsync(database, snapshots.Chunk(SeedRows.SubscriptionsPerTransaction), cancellation);
+        foreach (var rows in customers.Select(customer => customer.ListRow).Chunk(SeedRows.SubscriptionsPerTransaction))
         {
             await new SubscriptionListTable(database).UpsertAsync(rows, cancellation);
         }
@@ -66,20 +62,11 @@ internal static class HistorySeed
     {
         var queue =
             new PriorityQueue<(string Id, IEnumerator<(long Number, SubscriptionEvent Record)> Records), DateTimeOffset>();
-        customers.ForEach(c => EnqueueNext(SubscriptionActor.PersistenceIdOf(c.Id), c.Records().GetEnumerator()));
-        while (queue.TryDequeue(out var next, out var at))
+        customers.ForEach(c => EnqueueNext(c.Id, c.Records().GetEnumerator()));
+        while (queue.TryDequeue(out var next, out _))
         {
             var (number, record) = next.Records.Current;
-            yield return new JournalRecord
-            {
-                PersistenceId = next.Id,
-                SequenceNumber = number,
-                Created = at.UtcTicks,
-                Message = JournalRecords.Table.Write(record),
-                Manifest = JournalRecords.Table.ManifestOf(record),
-                Identifier = JournalSerializer.Number,
-                Writer = Guid.Empty.ToString(),
-            };
+            yield return SeedRows.FromRecord(next.Id, number, record);
             EnqueueNext(next.Id, next.Records);
         }
 
@@ -91,39 +78,4 @@ internal static class HistorySeed
             }
         }
     }
-
-    private static SnapshotRow SnapshotOf(SeededCustomer customer, DateTimeOffset now)
-    {
-        var snapshot = customer.Snapshot();
-        return new SnapshotRow(
-            SubscriptionActor.PersistenceIdOf(customer.Id), snapshot.State.Sequence, now.UtcTicks,
-            JournalRecords.Table.Write(snapshot), JournalRecords.Table.ManifestOf(snapshot), JournalSerializer.Number);
-    }
-
-    /// <summary>Builds each chunk while the database is storing the previous one.</summary>
-    private static async Task CopyAsync<T>(Database database, IEnumerable<T[]> chunks, CancellationToken cancellation)
-        where T : class
-    {
-        var type = database.Provider == DatabaseProvider.PostgreSql ? BulkCopyType.ProviderSpecific : BulkCopyType.MultipleRows;
-        var options = new BulkCopyOptions(BulkCopyType: type);
-        var writing = Task.CompletedTask;
-        foreach (var rows in chunks)
-        {
-            await writing;
-            writing = Task.Run(
-                () => database.WriteAsync(connection => connection.BulkCopyAsync(options, rows, cancellation), cancellation),
-                cancellation);
-        }
-
-        await writing;
-    }
-
-    [Table("snapshot")]
-    private sealed record SnapshotRow(
-        [property: Column("persistence_id")] string PersistenceId,
-        [property: Column("sequence_number")] long SequenceNumber,
-        [property: Column("created")] long Created,
-        [property: Column("snapshot")] byte[] Snapshot,
-        [property: Column("manifest")] string Manifest,
-        [property: Column("serializer_id")] int SerializerId);
 }

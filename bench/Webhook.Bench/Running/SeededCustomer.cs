@@ -32,14 +32,14 @@ internal sealed class SeededCustomer
     private readonly SubscriptionCreated _created;
     private readonly LearnerHash[] _hashes;
 
-    public SeededCustomer(int index, HistoryShape shape, string url, DateTimeOffset end)
+    public SeededCustomer(int index, HistoryShape shape, SubscriptionSettings settings, DateTimeOffset end)
     {
         _index = index;
         _shape = shape;
         _end = end;
         _summarized = (long)(shape.Events[index] * shape.SummarizedPerEvent);
         _last = _summarized + shape.Events[index];
-        _created = new SubscriptionCreated(1, new SubscriptionSettings(url, null, 1, null, null, null), AcceptedAt(1));
+        _created = new SubscriptionCreated(1, settings, AcceptedAt(1));
         _hashes = new LearnerHash[Math.Max(1, _last / ResultsPerLearner)];
         Id = EventIds.Subscription(index);
     }
@@ -74,7 +74,7 @@ internal sealed class SeededCustomer
             var (id, at) = (EventId(number), AcceptedAt(number));
             yield return (2 * number, new EventAccepted(id, at, Payload(number)) { Number = number });
             var attempt = new AttemptRecord(
-                id, 2 * number, at, PostTime.TotalMilliseconds, Outcome.Delivered, 200, null, null, false);
+                id, 2 * number, at, PostTime.TotalMilliseconds, Outcome.Delivered, 200, null, EndpointBodies.Success(), false);
             var delivery = new EventDelivered(attempt with { Number = number }, RestoresBudget: true);
             yield return ((2 * number) + 1, new EventsDelivered([delivery], at + PostTime));
         }

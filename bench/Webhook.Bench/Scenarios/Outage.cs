@@ -22,13 +22,16 @@ internal sealed class Outage(string name, string description, long subscriptions
 
     public override string Description => description;
 
-    public override IReadOnlyList<string> NodeSettings => [$"--Webhook:Delivery:Interval={interval:c}"];
+    // Quick retries would end the outage before the interval, from which the lateness counts.
+    public override IReadOnlyList<string> NodeSettings =>
+        [$"--Webhook:Delivery:Interval={interval:c}", "--Webhook:Delivery:QuickRetries=false"];
 
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
-        await JournalSeed.RegisterAsync(cluster, subscriptions, EndpointPaths.Gated, cancellation);
+        var customers = settings.Subscriptions ?? subscriptions;
+        await JournalSeed.RegisterAsync(cluster, customers, EndpointPaths.Gated, cancellation);
         cluster.Arrivals.IsOpen = true;
-        await Load.RunAsync(cluster, new SendOrder(cluster.TakeEvents(subscriptions), subscriptions, subscriptions, InFlight), cancellation);
+        await Load.RunAsync(cluster, new SendOrder(cluster.TakeEvents(customers), customers, customers, InFlight), cancellation);
     }
 
     public override async Task<Figures> RunAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
@@ -36,9 +39,17 @@ internal sealed class Outage(string name, string description, long subscriptions
         var plainBefore = await Load.PlainAsync(cluster, cancellation);
         cluster.Arrivals.IsOpen = false;
         var (arrivedBefore, failedBefore) = (cluster.Arrivals.Distinct, cluster.Failures.Distinct);
-        var order = new SendOrder(cluster.TakeEvents(events), events, subscriptions, InFlight);
+        var customers = settings.Subscriptions ?? subscriptions;
+        var count = Math.Max(customers, settings.Events ?? events);
+        var order = new SendOrder(cluster.TakeEvents(count), count, customers, InFlight);
+        var repeatedBefore = cluster.Failures.Again;
+        var cpuBefore = CostMeter.NodeCpuSeconds(cluster);
         var sent = await Load.SendAsync(cluster, order, cancellation);
-        await Eventually.TrueAsync(() => cluster.Failures.Distinct - failedBefore >= subscriptions, () => "all subscriptions fail once", Longest, cancellation);
+        await Eventually.TrueAsync(
+            () => cluster.Failures.Distinct - failedBefore >= customers, () => "all subscriptions fail once", Longest,
+            cancellation);
+        var cpuSeconds = CostMeter.NodeCpuSeconds(cluster) - cpuBefore;
+        var failedPosts = (cluster.Failures.Distinct - failedBefore) + (cluster.Failures.Again - repeatedBefore);
         if (Stopwatch.GetElapsedTime(sent.Begin) > interval)
         {
             throw new InvalidOperationException("The first retries were due before all subscriptions waited; give fewer --events.");
@@ -46,7 +57,10 @@ internal sealed class Outage(string name, string description, long subscriptions
 
         cluster.Arrivals.IsOpen = true;
         await Eventually.TrueAsync(() => cluster.Arrivals.Distinct - arrivedBefore == order.Count, () => "all events arrive", Longest, cancellation);
-        return await FiguresOfAsync(cluster, order, plainBefore, cancellation);
+        var figures = await FiguresOfAsync(cluster, order, plainBefore, cancellation);
+        figures["while failing: POSTs/event"] = (double)failedPosts / order.Count;
+        figures["while failing: node CPU µs/event"] = cpuSeconds * 1e6 / order.Count;
+        return figures;
     }
 
     private async Task<Figures> FiguresOfAsync(BenchCluster cluster, SendOrder order, double plainBefore, CancellationToken cancellation)
@@ -58,7 +72,7 @@ internal sealed class Outage(string name, string description, long subscriptions
         var plain = (plainBefore + await Load.PlainAsync(cluster, cancellation)) / 2;
         return new Figures
         {
-            ["subscriptions that waited"] = subscriptions,
+            ["subscriptions that waited"] = order.Subscriptions,
             ["s from first to last arrival"] = seconds,
             ["deliveries/s"] = order.Count / seconds,
             ["plain POSTs/s"] = plain,

@@ -92,7 +92,7 @@ internal sealed class Sustained(ThroughputScenario scenario, TimeSpan minuteLeng
         public static async Task<Totals> ReadAsync(BenchCluster cluster, CancellationToken cancellation)
         {
             var delivered = cluster.Arrivals.Distinct;
-            var cpuSeconds = CostMeter.Costs(cluster)["nodes"].CpuSeconds;
+            var cpuSeconds = CostMeter.NodeCpuSeconds(cluster);
             var nodes = await Task.WhenAll(cluster.Nodes.Select(node => NodeMetrics.ReadAsync(node, cancellation)));
             return new Totals(delivered, cpuSeconds, nodes.Sum(node => node.Overloaded), nodes.Max(node => node.WindowsUsed));
         }

@@ -43,11 +43,11 @@ internal sealed class TakeOver : Scenario
 
         var (customers, fullQueues) = SizesOf(settings);
         await CreateEstablishedCustomerAsync(cluster, cancellation);
-        await JournalSeed.CopyAsync(cluster, fullQueues, customers - 1, cancellation);
+        await JournalSeed.CopyAsync(cluster, fullQueues, customers - 1, EndpointPaths.Gated, cancellation);
 
         cluster.Arrivals.IsOpen = false;
         await Load.SendAsync(cluster, ToFirstCustomer(cluster, settings.Events ?? QueuedEvents), cancellation);
-        await JournalSeed.CopyAsync(cluster, 1, fullQueues - 1, cancellation);
+        await JournalSeed.CopyAsync(cluster, 1, fullQueues - 1, EndpointPaths.Gated, cancellation);
         for (var number = 1; number < fullQueues; number++)
         {
             await cluster.WakeAsync(number, 1, cancellation);

@@ -59,8 +59,14 @@ public static class NodeCalls
 
     /// <summary>Creates or changes a subscription through the node; asked to come again later (503), it does so for a minute.</summary>
     /// <exception cref="InvalidOperationException">The node said no; the message holds its answer.</exception>
-    public static async Task CreateSubscriptionAsync(this INode node, string id, string callbackUrl, int maxInFlight = 1, string? authorization = null, string? secret = null) => await UntilTakenAsync(
-        () => node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}", new { callback_url = callbackUrl, max_in_flight = maxInFlight, authorization, secret }));
+    public static Task CreateSubscriptionAsync(
+        this INode node, string id, string callbackUrl, int maxInFlight = 1,
+        string? authorization = null, string? secret = null) =>
+        node.PutSubscriptionAsync(id, new { callback_url = callbackUrl, max_in_flight = maxInFlight, authorization, secret });
+
+    /// <summary>Like <see cref="CreateSubscriptionAsync"/>, with any JSON body.</summary>
+    public static Task PutSubscriptionAsync(this INode node, string id, object body) =>
+        UntilTakenAsync(() => node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}", body));
 
     /// <summary>What the node says about a subscription; asked to come again later (503), it does so for a minute.</summary>
     /// <exception cref="InvalidOperationException">The node said no; the message holds its answer.</exception>

@@ -81,6 +81,32 @@ public sealed class BenchRunTests
     }
 
     [Fact]
+    public async Task A_production_cluster_delivers_to_every_kind_of_customer_and_compares_each_with_the_first()
+    {
+        using var folder = new TempFolder();
+        var output = Path.Combine(folder.Path, "figures.json");
+        var kinds = Enum.GetNames<CustomerKind>();
+        var arguments = "many --production --rounds 1 --events 20 --subscriptions 4 --customer".Split(' ');
+        var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null };
+
+        var command = BenchCommand.Create().Parse([.. arguments, .. kinds, "--output", output]);
+        Assert.Equal(0, await command.InvokeAsync(configuration));
+
+        using var result = JsonDocument.Parse(await File.ReadAllTextAsync(output));
+        var round = result.RootElement.GetProperty("Rounds")[0];
+        Assert.All(kinds, kind => Assert.True(round.GetProperty($"{kind}: deliveries/s").GetDouble() > 0));
+        Assert.All(kinds[1..], kind => Assert.True(round.TryGetProperty($"{kind}: CPU ratio to Typical", out _)));
+    }
+
+    [Theory]
+    [InlineData("steady --customer Typical Jwt", "--customer")]
+    [InlineData("many --minutes 1 --customer Typical Jwt", "--customer")]
+    [InlineData("many --production --database Sqlite", "--production")]
+    [InlineData("failover --production", "--production")]
+    public void An_option_that_the_run_cannot_apply_is_rejected(string arguments, string option) => Assert.Contains(
+        BenchCommand.Create().Parse(arguments).Errors, error => error.Message.Contains(option, StringComparison.Ordinal));
+
+    [Fact]
     public void Help_lists_every_scenario_within_100_columns()
     {
         using var output = new StringWriter();
@@ -95,6 +121,7 @@ public sealed class BenchRunTests
     [InlineData("--rate", "50,500")]
     [InlineData("--seconds", "0")]
     [InlineData("--minutes", "15")]
+    [InlineData("--customer", "nobody")]
     [InlineData("--heap", "2")]
     [InlineData("--transport", "smtp")]
     public void An_invalid_value_is_reported_with_its_option(string option, string value) => Assert.Contains(

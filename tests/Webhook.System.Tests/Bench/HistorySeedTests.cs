@@ -1,12 +1,15 @@
 using Webhook.Bench.Commands;
 using Webhook.Bench.Running;
 using Webhook.Cluster.Hosting;
+using Webhook.Domain;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Bench;
 
 public sealed class HistorySeedTests
 {
+    private static readonly SubscriptionSettings Settings = new("http://127.0.0.1/hook", null, 1, null, null, null);
+
     [Theory]
     [InlineData(DatabaseProvider.Sqlite, 24)]
     [InlineData(DatabaseProvider.PostgreSql, 24)]
@@ -19,7 +22,7 @@ public sealed class HistorySeedTests
         var shape = HistoryShape.Grown(events: 200, subscriptions: 5) with { SummarizedPerEvent = summarizedPerEvent };
         var database = Database.Open(target.Provider, target.ConnectionString);
 
-        await HistorySeed.WriteAsync(database, shape, "http://127.0.0.1/hook", CancellationToken.None);
+        await HistorySeed.WriteAsync(database, shape, _ => Settings, CancellationToken.None);
 
         await SchemaCreationService.CreateAsync(database, CancellationToken.None);
         var reports = await Verifier.RunAsync(target);
@@ -31,7 +34,7 @@ public sealed class HistorySeedTests
     public void Largest_customer_has_millions_of_events_since_twelve_weeks_before_its_payloads()
     {
         var (shape, now) = (HistoryShape.Grown(events: 2_000_000, subscriptions: 5_000), DateTimeOffset.UtcNow);
-        var customer = new SeededCustomer(0, shape, "http://127.0.0.1/hook", now);
+        var customer = new SeededCustomer(0, shape, Settings, now);
         Assert.InRange(customer.ListRow.SequenceNumber, 10_000_000, 12_000_000);
         Assert.Equal(now - shape.PayloadPeriod - TimeSpan.FromDays(84), customer.Records().First().Record.At);
     }

@@ -140,7 +140,8 @@ public sealed class NodeReadsTests(ITestOutputHelper output)
         await SchemaCreationService.CreateAsync(database, CancellationToken.None);
         var shape = new HistoryShape(
             [otherCustomerEvents, SmallCustomerEvents, otherCustomerEvents], TimeSpan.FromDays(2), SummarizedPerEvent: 1);
-        await HistorySeed.WriteAsync(database, shape, $"http://127.0.0.1:{Ports.Free()}/hook", CancellationToken.None);
+        var settings = new SubscriptionSettings($"http://127.0.0.1:{Ports.Free()}/hook", null, 1, null, null, null);
+        await HistorySeed.WriteAsync(database, shape, _ => settings, CancellationToken.None);
         // Makes every sweep due. The retention sweep skips a database that is younger than the retention period.
         await database.RunAsync($"UPDATE {SweepTable.Name} SET opened_at = 0, due_at = 0", CancellationToken.None);
         return database;

@@ -49,7 +49,7 @@ internal static class Samples
     {
         var attempt = Attempt.Create(state, held);
         var result = new PostResult(Outcome.Delivered, 200, null, "", null, TimedOut: false, Now, TimeSpan.FromMilliseconds(3));
-        return new RecordDeliveries("customer-1", [new RecordOutcome("customer-1", attempt, result)]);
+        return new RecordDeliveries("customer-1", [new AttemptOutcome("customer-1", attempt, result)]);
     }
 
     public static SubscriptionState Apply(SubscriptionState state, SubscriptionCommand command, DateTimeOffset? now = null) =>

@@ -26,7 +26,7 @@ public static class SubscriptionRules
         {
             AcceptEvent c => AcceptanceRules.Decide(policy, state, c, now),
             RecordDeliveries c => AttemptRules.Delivered(state, c, now),
-            RecordOutcome c => AttemptRules.Decide(policy, state, c, now),
+            AttemptOutcome c => AttemptRules.Decide(policy, state, c, now),
             PutSubscription c => SettingsChangeRules.Decide(policy, state, c, now),
             CancelSubscription => ActionRules.Cancel(state, now),
             PauseSubscription => ActionRules.Pause(state, now),

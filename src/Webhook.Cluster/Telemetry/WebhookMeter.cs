@@ -125,7 +125,7 @@ public sealed class WebhookMeter
     /// <param name="creationRecord">
     /// The record that created the subscription's current generation. Attempts from earlier generations are ignored.
     /// </param>
-    public void RecordLatency(IReadOnlyList<RecordOutcome> successes, long creationRecord)
+    public void RecordLatency(IReadOnlyList<AttemptOutcome> successes, long creationRecord)
     {
         for (var i = 0; i < successes.Count; i++)
         {

@@ -3,13 +3,13 @@ using System.Collections.Immutable;
 namespace Webhook.Domain.Commands;
 
 /// <summary>
-/// Records the outcome of an attempt. The subscription issues this command itself, so it is never serialized and has no reply.
+/// A finished attempt and its result. The subscription issues this command itself, so it is never serialized and has no reply.
 /// </summary>
-public sealed record RecordOutcome(string SubscriptionId, Attempt Attempt, PostResult Result)
+public sealed record AttemptOutcome(string SubscriptionId, Attempt Attempt, PostResult Result)
     : SubscriptionCommand(SubscriptionId)
 {
     /// <summary>The outcome of the probe that followed this failure; null if there was no probe.</summary>
-    public RecordOutcome? Probe { get; init; }
+    public AttemptOutcome? Probe { get; init; }
 
     /// <summary>
     /// Whether the failure counts towards the retry limit without a quick retry first. Set when a recent quick retry has shown
@@ -21,7 +21,7 @@ public sealed record RecordOutcome(string SubscriptionId, Attempt Attempt, PostR
     public bool IsRetriedImmediately { get; init; }
 
     /// <summary>Attempts that failed or were refused before the probe ended. The probe's outcome classifies them too.</summary>
-    public ImmutableArray<RecordOutcome> ConcurrentFailures { get; init; } = [];
+    public ImmutableArray<AttemptOutcome> ConcurrentFailures { get; init; } = [];
 }
 
 /// <summary>
@@ -31,5 +31,5 @@ public sealed record RecordOutcome(string SubscriptionId, Attempt Attempt, PostR
 public sealed record RecordNotified(string SubscriptionId, long UpTo) : SubscriptionCommand(SubscriptionId);
 
 /// <summary>Records a batch of deliveries in order of completion.</summary>
-public sealed record RecordDeliveries(string SubscriptionId, IReadOnlyList<RecordOutcome> Outcomes)
+public sealed record RecordDeliveries(string SubscriptionId, IReadOnlyList<AttemptOutcome> Outcomes)
     : SubscriptionCommand(SubscriptionId);

@@ -38,7 +38,7 @@ internal static class AttemptRules
     /// Whether to send another event as a probe, to find out if the endpoint is broken or only this event fails. No probe is sent
     /// if the endpoint was unreachable or asked for a delay.
     /// </summary>
-    public static bool NeedsProbe(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
+    public static bool NeedsProbe(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome, DateTimeOffset now) =>
         Counts(policy, state, outcome, now)
         && !state.IsStopped
         && outcome.Result is { Outcome: not Outcome.Delivered, Reached: true }
@@ -46,14 +46,14 @@ internal static class AttemptRules
         && !IsRefusal(policy, state, outcome);
 
     /// <summary>Whether a failure that needs a probe was the last retry, or its event's last allowed refusal.</summary>
-    public static bool IsLastAttempt(DeliveryPolicy policy, SubscriptionState state, RecordOutcome failure) =>
+    public static bool IsLastAttempt(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome failure) =>
         CountsAsRefusal(state, failure) || !RetryRules.HasRetriesLeft(policy, state);
 
     /// <summary>
     /// Whether a refusal or failure counts towards the retry limit. Stale outcomes never count. If the endpoint may just be busy,
     /// its first error response and all 429 responses do not count either.
     /// </summary>
-    public static bool Counts(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now)
+    public static bool Counts(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome, DateTimeOffset now)
     {
         if (!IsCurrent(state, outcome))
         {
@@ -73,7 +73,7 @@ internal static class AttemptRules
     /// Classifies a completed attempt. The cases are checked in this order: discarded generation, delivered, transformation
     /// failed, stale, retried immediately, endpoint possibly busy, refused, only this event fails, endpoint failing.
     /// </summary>
-    public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now)
+    public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome, DateTimeOffset now)
     {
         if (outcome.Attempt.CreationRecord != state.CreationRecord)
         {
@@ -137,7 +137,7 @@ internal static class AttemptRules
     /// the count of consecutive refusals.
     /// </summary>
     private static SubscriptionEvent[] DecideAfterProbe(
-        DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, RecordOutcome probe, DateTimeOffset now)
+        DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome, AttemptOutcome probe, DateTimeOffset now)
     {
         if (!ShowsEndpointWorks(state, probe))
         {
@@ -166,7 +166,7 @@ internal static class AttemptRules
     /// Whether the probe shows that the endpoint works. A repeated refusal does not, unless another event was delivered
     /// meanwhile. Otherwise two refused events would serve as each other's probe forever.
     /// </summary>
-    private static bool ShowsEndpointWorks(SubscriptionState state, RecordOutcome probe)
+    private static bool ShowsEndpointWorks(SubscriptionState state, AttemptOutcome probe)
     {
         if (!CountsAsRefusal(state, probe))
         {
@@ -178,17 +178,17 @@ internal static class AttemptRules
     }
 
     /// <summary>False for an attempt that started before the retry state changed. Its outcome is only displayed.</summary>
-    public static bool IsCurrent(SubscriptionState state, RecordOutcome outcome) =>
+    public static bool IsCurrent(SubscriptionState state, AttemptOutcome outcome) =>
         outcome.Attempt.CreationRecord == state.CreationRecord && outcome.Attempt.RetryEpoch == state.RetryEpoch;
 
-    private static bool CountsAsRefusal(SubscriptionState state, RecordOutcome outcome) =>
+    private static bool CountsAsRefusal(SubscriptionState state, AttemptOutcome outcome) =>
         outcome.Result.Outcome == Outcome.Refused && state.ConsecutiveRefusals.Count < DeliveryPolicy.MaxConsecutiveRefusals;
 
     /// <summary>
     /// Whether to blame a refusal on the event rather than the endpoint. The endpoint is blamed once the event has used up its
     /// retries with no other event delivered in between.
     /// </summary>
-    private static bool IsRefusal(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome) =>
+    private static bool IsRefusal(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome) =>
         CountsAsRefusal(state, outcome)
         && (
             state.Held.Find(outcome.Attempt.EventId) is not { } queued
@@ -201,7 +201,7 @@ internal static class AttemptRules
 
     /// <summary>Defers the event, or parks it if it was refused too often while other events were delivered.</summary>
     private static EventRefused Refused(
-        DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, long delivered, DateTimeOffset now)
+        DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome, long delivered, DateTimeOffset now)
     {
         var isParked = state.Held.Find(outcome.Attempt.EventId) is { } queued
             && queued.Refusals >= policy.Retries
@@ -221,7 +221,7 @@ internal static class AttemptRules
     /// Creates the attempt's record. If the event was dropped or erased meanwhile, the response is omitted, since it can echo the
     /// payload.
     /// </summary>
-    private static AttemptRecord ToRecord(SubscriptionState state, RecordOutcome outcome, Outcome counted)
+    private static AttemptRecord ToRecord(SubscriptionState state, AttemptOutcome outcome, Outcome counted)
     {
         var record = AttemptRecord.From(outcome.Attempt, outcome.Result, counted);
         var redacted = record.WithoutResponse();
@@ -229,7 +229,7 @@ internal static class AttemptRules
         return ReferenceEquals(redacted, record) || state.Held.Find(record.EventId) is not null ? record : redacted;
     }
 
-    private static AttemptFailed Informational(SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
+    private static AttemptFailed Informational(SubscriptionState state, AttemptOutcome outcome, DateTimeOffset now) =>
         new(ToRecord(state, outcome, outcome.Result.Outcome), FailureConsequence.None, null, now);
 
     /// <summary>
@@ -238,7 +238,7 @@ internal static class AttemptRules
     private static AttemptFailed Failed(
         DeliveryPolicy policy,
         SubscriptionState state,
-        RecordOutcome outcome,
+        AttemptOutcome outcome,
         DateTimeOffset now
     ) =>
         RetryRules.AfterFailure(

@@ -36,7 +36,7 @@ public sealed record InFlightAttempts
     public ImmutableHashSet<long> DuePositions { get; init; } = [];
 
     /// <summary>A failure that a probe must classify before any other attempt starts; null if there is none.</summary>
-    public RecordOutcome? FailureAwaitingProbe { get; init; }
+    public AttemptOutcome? FailureAwaitingProbe { get; init; }
 
     /// <summary>Delays all attempts after the previous incarnation failed to record an outcome; otherwise null.</summary>
     public Backoff? WriteFailureBackoff { get; init; }
@@ -80,7 +80,7 @@ public sealed record InFlightAttempts
     };
 
     /// <summary>Stops tracking deliveries whose record is now durable.</summary>
-    public InFlightAttempts Recorded(IReadOnlyList<RecordOutcome> successes)
+    public InFlightAttempts Recorded(IReadOnlyList<AttemptOutcome> successes)
     {
         var left = ImmutableArray.CreateBuilder<UnrecordedDelivery>(Unrecorded.Length);
         DateTimeOffset? since = null;
@@ -118,7 +118,7 @@ public sealed record InFlightAttempts
                     .Where(position => !HasPosition(position) && !IsAwaitingProbe(position))),
         };
 
-    private static bool ContainsPosition(IReadOnlyList<RecordOutcome> successes, long position)
+    private static bool ContainsPosition(IReadOnlyList<AttemptOutcome> successes, long position)
     {
         for (var i = 0; i < successes.Count; i++)
         {

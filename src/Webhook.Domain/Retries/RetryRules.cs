@@ -25,7 +25,7 @@ internal static class RetryRules
     public static AttemptFailed AfterFailure(
         DeliveryPolicy policy,
         SubscriptionState state,
-        RecordOutcome outcome,
+        AttemptOutcome outcome,
         AttemptRecord record,
         bool isRefused,
         DateTimeOffset now)
@@ -54,7 +54,7 @@ internal static class RetryRules
 
     /// <summary>The next of the three retries, five minutes after the failed attempt started (by default).</summary>
     private static Retry RegularRetry(
-        DeliveryPolicy policy, SubscriptionState state, Retry retry, RecordOutcome outcome, DateTimeOffset now)
+        DeliveryPolicy policy, SubscriptionState state, Retry retry, AttemptOutcome outcome, DateTimeOffset now)
     {
         // Quick retries must not delay the regular retry: count from the first failure, unless that interval has already passed.
         DateTimeOffset? since = null;
@@ -73,7 +73,7 @@ internal static class RetryRules
     }
 
     /// <summary>Stops sending until there is new data, which still has to wait for any <c>Retry-After</c>.</summary>
-    private static AttemptFailed Suspension(AttemptRecord record, RecordOutcome outcome, DateTimeOffset now)
+    private static AttemptFailed Suspension(AttemptRecord record, AttemptOutcome outcome, DateTimeOffset now)
     {
         var result = ResultWithLongestDelay(outcome);
         var requested = RequestedDelay(result);
@@ -82,7 +82,7 @@ internal static class RetryRules
     }
 
     /// <summary>A retry within seconds, for an endpoint that may only be busy. It does not use up a regular retry.</summary>
-    private static Retry QuickRetry(DeliveryPolicy policy, Retry retry, RecordOutcome outcome, DateTimeOffset now)
+    private static Retry QuickRetry(DeliveryPolicy policy, Retry retry, AttemptOutcome outcome, DateTimeOffset now)
     {
         var quickRetries = retry.QuickRetries ?? 0;
         var wait = QuickRetryDelay(outcome.Result.Status == TooManyRequests ? quickRetries : quickRetries + 1, policy.Interval);
@@ -101,7 +101,7 @@ internal static class RetryRules
         && (result.Status == TooManyRequests || (!isRefused && (state.Retry?.QuickRetries ?? 0) < MaxQuickRetries));
 
     /// <summary>The failed attempt's result, or its probe's if that has a longer <c>Retry-After</c>.</summary>
-    private static PostResult ResultWithLongestDelay(RecordOutcome outcome) =>
+    private static PostResult ResultWithLongestDelay(AttemptOutcome outcome) =>
         outcome.Probe is { } probe && RequestedDelay(probe.Result) > RequestedDelay(outcome.Result)
             ? probe.Result
             : outcome.Result;

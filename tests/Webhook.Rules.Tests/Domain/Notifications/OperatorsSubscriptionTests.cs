@@ -38,7 +38,7 @@ public class OperatorsSubscriptionTests
     {
         var held = After(_operators, OperatorsNotified(Created));
         var attempt = Attempt.Create(held, held.Held.Queued.Values.Single());
-        var suspended = After(held, new RecordOutcome(Ids.Operations, attempt, End.Broken.Result(Created, TimeSpan.Zero)));
+        var suspended = After(held, new AttemptOutcome(Ids.Operations, attempt, End.Broken.Result(Created, TimeSpan.Zero)));
         Assert.True(suspended.IsSuspended);
         Assert.Empty(suspended.Notifications.Waiting);
     }

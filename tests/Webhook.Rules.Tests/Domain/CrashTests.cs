@@ -86,7 +86,7 @@ public class CrashTests
         subscription.Restart();
         subscription.Finish(lost, End.Ok);
         subscription.Finish(lost, End.Broken);
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
         Assert.Equal(Phase.Delivering, subscription.Phase);
         Assert.Empty(subscription.Recorded<EventsDelivered>());
     }

@@ -16,7 +16,7 @@ public class DeliveryOffTests
         var records = subscription.Journal.Count;
         subscription.Pass(TimeSpan.FromDays(3));
         Assert.Empty(subscription.Posts);
-        Assert.Equal(["a", "b"], subscription.OutboxIds);
+        Assert.Equal(["a", "b"], subscription.QueuedIds);
         Assert.Equal(records, subscription.Journal.Count);
         Assert.False(subscription.MayPassivate);
     }

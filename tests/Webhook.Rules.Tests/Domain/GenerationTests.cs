@@ -19,7 +19,7 @@ public class GenerationTests
         subscription.Minutes(60);
         subscription.Restart();
         Assert.Equal(["a +0:00"], subscription.Started);
-        Assert.Equal(["a", "b"], subscription.OutboxIds);
+        Assert.Equal(["a", "b"], subscription.QueuedIds);
         Assert.Equal(Phase.Cancelled, subscription.Phase);
         Assert.Null(subscription.FiresAt);
     }
@@ -186,7 +186,7 @@ public class GenerationTests
         subscription.Finish("b", End.Ok);
         subscription.Cancel();
         subscription.Confirm();
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
         Assert.Equal(2, subscription.View.Delivered);
         Assert.Empty(subscription.InFlight.Unrecorded);
     }

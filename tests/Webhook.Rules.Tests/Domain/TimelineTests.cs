@@ -75,7 +75,7 @@ public class TimelineTests
     public void An_unreachable_endpoint_gets_few_POSTs_and_all_events_are_kept()
     {
         var subscription = Live(Every(Minute, 300), (_, _) => Timeline.Unreached, 5 * Hour);
-        Assert.Equal(300, subscription.OutboxIds.Count());
+        Assert.Equal(300, subscription.QueuedIds.Count());
         Assert.InRange(subscription.Posts.Count, 72, 78);
     }
 
@@ -84,7 +84,7 @@ public class TimelineTests
     {
         var subscription = Live(Every(TimeSpan.FromSeconds(0.1), 3_000), (_, _) => 410, TimeSpan.FromSeconds(299));
         Assert.InRange(subscription.Posts.Count, 5, 8);
-        Assert.Equal(3_000, subscription.OutboxIds.Count() + Every(TimeSpan.FromSeconds(0.1), 3_000).Count(e => e.At > TimeSpan.FromSeconds(299)));
+        Assert.Equal(3_000, subscription.QueuedIds.Count() + Every(TimeSpan.FromSeconds(0.1), 3_000).Count(e => e.At > TimeSpan.FromSeconds(299)));
     }
 
     private static bool IsBad(string eventId) => eventId.StartsWith("bad", StringComparison.Ordinal);

@@ -102,7 +102,7 @@ internal sealed class RandomLife
         Subscription.Resume();
         Subscription.Pass(TimeSpan.FromHours(3));
         _rules.Check();
-        Assert.Empty(Subscription.OutboxIds);
+        Assert.Empty(Subscription.QueuedIds);
         Assert.Equal(Phase.Idle, Subscription.Phase);
         _rules.CheckAllIsTold();
     }

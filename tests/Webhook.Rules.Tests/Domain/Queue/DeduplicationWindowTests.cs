@@ -108,7 +108,7 @@ public class DeduplicationWindowTests
         subscription.Restart();
         Assert.IsType<Duplicate>(subscription.Accept("a"));
         Assert.IsType<Duplicate>(subscription.Accept("b"));
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
     }
 
     [Fact]

@@ -93,7 +93,7 @@ public class ReplayTests
         subscription.Accept("c");
         var answer = Assert.IsType<Replayed>(subscription.Replay("a"));
         Assert.Equal(1, answer.Queued);
-        Assert.Equal(["c", "a"], subscription.OutboxIds);
+        Assert.Equal(["c", "a"], subscription.QueuedIds);
         Assert.Equal(["b"], subscription.ParkedIds);
         Assert.Equal(0, subscription.Durable.Held.Find("a")!.Refusals);
         subscription.Finish("c", End.Ok);
@@ -121,7 +121,7 @@ public class ReplayTests
     {
         var subscription = Parked("a", "b", "c");
         Assert.Equal(3, Assert.IsType<Replayed>(subscription.Replay()).Queued);
-        Assert.Equal(["a", "b", "c"], subscription.OutboxIds);
+        Assert.Equal(["a", "b", "c"], subscription.QueuedIds);
         Assert.Empty(subscription.ParkedIds);
     }
 
@@ -142,7 +142,7 @@ public class ReplayTests
         subscription.Replay();
         subscription.ReplayDelivered("x");
         Assert.Equal(Phase.Paused, subscription.Phase);
-        Assert.Equal(["a", "x"], subscription.OutboxIds);
+        Assert.Equal(["a", "x"], subscription.QueuedIds);
         Assert.Empty(subscription.Open);
     }
 
@@ -196,7 +196,7 @@ public class ReplayTests
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.ReplayDelivered("a");
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
     }
 
     [Fact]
@@ -204,7 +204,7 @@ public class ReplayTests
     {
         var subscription = Parked("a");
         subscription.ReplayDelivered("a");
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
         Assert.Empty(subscription.ParkedIds);
     }
 
@@ -255,7 +255,7 @@ public class ReplayTests
         subscription.Accept("a");
         subscription.Cancel();
         Assert.IsType<EventView>(subscription.Drop("a"));
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
     }
 
     [Fact]

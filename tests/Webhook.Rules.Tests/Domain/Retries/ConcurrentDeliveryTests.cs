@@ -56,7 +56,7 @@ public class ConcurrentDeliveryTests
         subscription.Finish("d", End.Ok);
         Assert.Equal(Phase.Waiting, subscription.Phase);
         Assert.Equal(retry, subscription.View.Retry);
-        Assert.Equal(["a", "b", "c", "e"], subscription.OutboxIds);
+        Assert.Equal(["a", "b", "c", "e"], subscription.QueuedIds);
         Assert.Equal(0, subscription.Durable.Held.Find("c")!.Refusals);
         Assert.Equal(FailureConsequence.None, subscription.Recorded<AttemptFailed>()[1].Consequence);
         Assert.Empty(subscription.Open);
@@ -156,7 +156,7 @@ public class ConcurrentDeliveryTests
 
         subscription.Seconds(10);
         Assert.InRange(subscription.View.Deferred, 300, 400);
-        Assert.DoesNotContain(subscription.OutboxIds, id => id.StartsWith("good", StringComparison.Ordinal));
+        Assert.DoesNotContain(subscription.QueuedIds, id => id.StartsWith("good", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -25,7 +25,7 @@ public class ConsecutiveRefusalTests
         subscription.AcceptAll("a", "b", "c", "d", "e", "f", "g");
         subscription.Pass(TimeSpan.FromDays(1));
         Assert.Equal(Phase.Suspended, subscription.Phase);
-        Assert.Equal(7, subscription.OutboxIds.Count());
+        Assert.Equal(7, subscription.QueuedIds.Count());
         Assert.Empty(subscription.ParkedIds);
     }
 
@@ -60,7 +60,7 @@ public class ConsecutiveRefusalTests
         subscription.Endpoint = p => p.EventId == "a" ? End.Refused : End.Ok;
         subscription.Minutes(5);
         Assert.Equal(["a", "f", "b", "c", "d", "e"], subscription.Posts.Skip(6).Select(p => p.EventId));
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
         Assert.Equal(Phase.Idle, subscription.Phase);
     }
 

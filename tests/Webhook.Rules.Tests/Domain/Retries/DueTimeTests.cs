@@ -68,7 +68,7 @@ public class DueTimeTests
         subscription.JumpClock(TimeSpan.FromHours(-3));
         subscription.Endpoint = _ => End.Ok;
         subscription.Pass(Interval);
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
     }
 
     [Fact]
@@ -177,7 +177,7 @@ public class DueTimeTests
         subscription.Endpoint = _ => End.Ok;
         subscription.JumpClock(TimeSpan.FromMinutes(-3));
         subscription.Minutes(5);
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
     }
 
     [Theory]

@@ -76,7 +76,7 @@ public class InterruptionTests
         subscription.AcceptAll("a", "b");
         subscription.Put(url: "https://example.com/other");
         subscription.Finish("a", End.Ok);
-        Assert.Equal(["b"], subscription.OutboxIds);
+        Assert.Equal(["b"], subscription.QueuedIds);
         Assert.Equal(["b"], subscription.OpenIds);
     }
 
@@ -102,7 +102,7 @@ public class InterruptionTests
         subscription.Accept("a");
         _ = pause ? subscription.Pause() : subscription.Cancel();
         subscription.Finish("a", End.Ok);
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
         Assert.Equal(1, subscription.View.Delivered);
     }
 
@@ -118,7 +118,7 @@ public class InterruptionTests
         Assert.Equal(pause ? Phase.Paused : Phase.Cancelled, subscription.Phase);
         Assert.Null(subscription.Durable.Retry);
         Assert.Single(subscription.Durable.Attempts);
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
         Assert.Empty(subscription.Open);
     }
 

@@ -112,7 +112,7 @@ public class ProbeTests
         subscription.Finish("y", End.Ok);
         subscription.Finish("w", End.Ok);
         subscription.Seconds(1);
-        Assert.Equal(["1", "2", "3", "4", "5", "x"], subscription.OutboxIds);
+        Assert.Equal(["1", "2", "3", "4", "5", "x"], subscription.QueuedIds);
         Assert.Empty(subscription.Open);
     }
 

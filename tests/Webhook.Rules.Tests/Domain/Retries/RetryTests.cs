@@ -14,7 +14,7 @@ public class RetryTests
         subscription.Pass(TimeSpan.FromDays(30));
         Assert.Equal(["a +0:00", "a +5:00", "a +10:00", "a +15:00"], subscription.Started);
         Assert.Equal(Phase.Suspended, subscription.Phase);
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
         Assert.Null(subscription.FiresAt);
     }
 

@@ -100,7 +100,7 @@ public class SuspensionTests
         var subscription = TestSubscription.Suspended();
         subscription.ReplayDelivered("x");
         Assert.Equal(["a"], subscription.OpenIds);
-        Assert.Equal(["a", "x"], subscription.OutboxIds);
+        Assert.Equal(["a", "x"], subscription.QueuedIds);
     }
 
     [Fact]

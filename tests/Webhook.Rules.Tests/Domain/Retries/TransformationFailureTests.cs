@@ -58,7 +58,7 @@ public class TransformationFailureTests
         subscription.Finish("c", End.TransformationFailed);
         Assert.Equal(["b"], subscription.OpenIds);
         subscription.Finish("b", End.Ok);
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
         Assert.Equal(["c"], subscription.ParkedIds);
         Assert.Equal(1, subscription.Durable.Held.Find("a")!.Refusals);
     }

@@ -66,7 +66,7 @@ public sealed class ErasureTests
         subscription.AcceptAll("a", "b", "c");
         Assert.IsType<ExpiredDeleted>(subscription.Do(new EraseEvents(TestSubscription.Id, ["a", "c", "of-long-ago"])));
         subscription.Restart();
-        Assert.Equal(["b"], subscription.OutboxIds);
+        Assert.Equal(["b"], subscription.QueuedIds);
         Assert.IsType<Duplicate>(subscription.Accept("a"));
         subscription.Endpoint = _ => End.Ok;
         subscription.Resume();
@@ -87,7 +87,7 @@ public sealed class ErasureTests
         var key = new EventKey("a", subscription.Now.AddMinutes(minutesLater));
         Assert.IsType<ExpiredDeleted>(subscription.Do(new EraseLearnerEvents(TestSubscription.Id, new LearnerKey(null, learner), [key])));
         subscription.Restart();
-        Assert.Equal(isErased, !subscription.OutboxIds.Any());
+        Assert.Equal(isErased, !subscription.QueuedIds.Any());
 
         // Older versions read only the ids, and must leave the same queue.
         var record = Assert.Single(subscription.Recorded<EventsErased>());

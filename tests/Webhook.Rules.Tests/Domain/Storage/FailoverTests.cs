@@ -26,7 +26,7 @@ public sealed class FailoverTests
                 Assert.IsType<Accepted>(subscription.Accept("later"));
                 subscription.Minutes(60);
                 Assert.Contains("later +0:00", subscription.Started.Select(s => s.Replace("+20:00", "+0:00", StringComparison.Ordinal)));
-                Assert.Empty(subscription.OutboxIds);
+                Assert.Empty(subscription.QueuedIds);
                 Assert.NotNull(subscription.Cancel());
                 Assert.Equal(Phase.Cancelled, subscription.Phase);
             }

@@ -16,7 +16,7 @@ public class RecordingTests
         subscription.HoldsRecords = true;
         subscription.Finish("a", End.Ok);
         Assert.Equal(["b"], subscription.OpenIds);
-        Assert.Equal(["a", "b"], subscription.OutboxIds);
+        Assert.Equal(["a", "b"], subscription.QueuedIds);
     }
 
     [Fact]
@@ -76,12 +76,12 @@ public class RecordingTests
         var subscription = TestSubscription.Brisk();
         subscription.Finish("a", End.Ok);
         subscription.Finish("b", End.Ok);
-        Assert.Equal(["a", "b"], subscription.OutboxIds);
+        Assert.Equal(["a", "b"], subscription.QueuedIds);
         subscription.Pass(TimeSpan.FromMilliseconds(79));
         subscription.Accept("c");
         var shared = Assert.IsType<EventsAccepted>(subscription.Journal[^1]);
         Assert.Equal(["a", "b"], shared.Delivered!.Deliveries.Select(d => d.Attempt.EventId));
-        Assert.Equal(["c"], subscription.OutboxIds);
+        Assert.Equal(["c"], subscription.QueuedIds);
         Assert.Equal(["c"], subscription.OpenIds);
         Assert.Equal((2, subscription.Journal.Count), (subscription.Durable.Delivered, subscription.Durable.Sequence));
         Assert.Empty(subscription.InFlight.Unrecorded);
@@ -97,7 +97,7 @@ public class RecordingTests
         Assert.Empty(subscription.Recorded<EventsDelivered>());
         subscription.Pass(TimeSpan.FromMilliseconds(1));
         Assert.Equal(2, Assert.Single(subscription.Recorded<EventsDelivered>()).Deliveries.Count);
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public class RecordingTests
         subscription.Finish("d", End.Ok);
         subscription.Confirm();
         Assert.Equal(Phase.Waiting, subscription.Phase);
-        Assert.Equal(["c"], subscription.OutboxIds);
+        Assert.Equal(["c"], subscription.QueuedIds);
         Assert.Equal([true, true, false], subscription.Recorded<EventsDelivered>().SelectMany(e => e.Deliveries).Select(d => d.RestoresBudget));
     }
 
@@ -284,7 +284,7 @@ public class RecordingTests
         subscription.Finish("a", End.Ok);
         subscription.Finish("b", End.Ok);
         subscription.HandOff();
-        Assert.Empty(subscription.OutboxIds);
+        Assert.Empty(subscription.QueuedIds);
         Assert.True(subscription.HasStopped);
     }
 

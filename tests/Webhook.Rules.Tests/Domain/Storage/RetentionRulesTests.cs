@@ -18,7 +18,7 @@ public sealed class RetentionRulesTests
         subscription.Do(new DeleteExpired(TestSubscription.Id, subscription.Now));
         subscription.Confirm();
         subscription.Restart();
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
     }
 
     [Theory]

@@ -38,7 +38,7 @@ public class SharedRecordTests
         var shared = Assert.IsType<EventsAccepted>(subscription.Journal[^1]);
         Assert.Equal(["a"], shared.Delivered!.Deliveries.Select(d => d.Attempt.EventId));
         Assert.Equal(["d", "e"], shared.Accepted.Select(e => e.EventId));
-        Assert.Equal(["b", "c", "d", "e"], subscription.OutboxIds);
+        Assert.Equal(["b", "c", "d", "e"], subscription.QueuedIds);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public class SharedRecordTests
         }
 
         subscription.Confirm();
-        Assert.Equal(["a", "b", "c"], subscription.OutboxIds);
+        Assert.Equal(["a", "b", "c"], subscription.QueuedIds);
         Assert.Equal([typeof(Accepted), typeof(Accepted), typeof(Accepted), typeof(Rejected), typeof(Duplicate)], subscription.Answers.TakeLast(5).Select(a => a.GetType()));
     }
 
@@ -99,7 +99,7 @@ public class SharedRecordTests
         subscription.Restart(surviving: 1);
         subscription.HoldsRecords = false;
         subscription.Confirm();
-        Assert.Equal(["a"], subscription.OutboxIds);
+        Assert.Equal(["a"], subscription.QueuedIds);
         Assert.Empty(subscription.Answers.OfType<Accepted>());
         Assert.IsType<Accepted>(subscription.Accept("b"));
     }

@@ -157,10 +157,10 @@ public static class SubscriptionRules
 
     private static SubscriptionState Delivered(SubscriptionState next, EventsDelivered e)
     {
-        var restores = false;
+        var resetsRetries = false;
         for (var i = 0; i < e.Deliveries.Count; i++)
         {
-            restores |= e.Deliveries[i].RestoresBudget;
+            resetsRetries |= e.Deliveries[i].ResetsRetries;
             next = e.Deliveries[i].Late is null ? next : WithFollowUp(next);
         }
 
@@ -168,14 +168,14 @@ public static class SubscriptionRules
         return next with
         {
             // If the endpoint was only busy, the events that it just refused are due again.
-            Held = restores && next.Retry is { QuickRetries: > 0 } ? held.EndDeferrals(next.ConsecutiveRefusals) : held,
+            Held = resetsRetries && next.Retry is { QuickRetries: > 0 } ? held.EndDeferrals(next.ConsecutiveRefusals) : held,
             Attempts = RecentAttempts.Append(next.Attempts, e.Deliveries, static d => d.Attempt),
             Delivered = next.Delivered + e.Deliveries.Count,
             DeliveredAt = e.At,
             FailingSince = null,
             ConsecutiveRefusals = next.ConsecutiveRefusals.Clear(),
-            Retry = restores ? null : next.Retry,
-            LastError = restores ? null : next.LastError,
+            Retry = resetsRetries ? null : next.Retry,
+            LastError = resetsRetries ? null : next.LastError,
         };
     }
 
@@ -220,9 +220,9 @@ public static class SubscriptionRules
             RetryEpoch = e.Hold is null ? next.RetryEpoch : next.RetryEpoch + 1,
             Retry =
                 e.Hold is { } hold ? new Retry(0, hold)
-                : e.RestoresBudget ? null
+                : e.ResetsRetries ? null
                 : next.Retry,
-            LastError = e.RestoresBudget ? null : next.LastError,
+            LastError = e.ResetsRetries ? null : next.LastError,
         };
 
     private static SubscriptionState Failed(SubscriptionState next, AttemptFailed e)

@@ -75,7 +75,7 @@ internal sealed class SeededCustomer
             yield return (2 * number, new EventAccepted(id, at, Payload(number)) { Number = number });
             var attempt = new AttemptRecord(
                 id, 2 * number, at, PostTime.TotalMilliseconds, Outcome.Delivered, 200, null, EndpointBodies.Success(), false);
-            var delivery = new EventDelivered(attempt with { Number = number }, RestoresBudget: true);
+            var delivery = new EventDelivered(attempt with { Number = number }, ResetsRetries: true);
             yield return ((2 * number) + 1, new EventsDelivered([delivery], at + PostTime));
         }
     }

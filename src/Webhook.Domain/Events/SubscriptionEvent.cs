@@ -86,10 +86,10 @@ public sealed record EventsAccepted(EventsDelivered? Delivered, IReadOnlyList<Ev
 
 /// <summary>One delivery in an <see cref="EventsDelivered"/> record.</summary>
 /// <param name="Attempt">The successful attempt.</param>
-/// <param name="RestoresBudget">
+/// <param name="ResetsRetries">
 /// Whether the attempt belongs to the current retry epoch, and therefore resets the retry state.
 /// </param>
-public sealed record EventDelivered(AttemptRecord Attempt, bool RestoresBudget)
+public sealed record EventDelivered(AttemptRecord Attempt, [property: JsonPropertyName("restores_budget")] bool ResetsRetries)
 {
     /// <summary>
     /// A copy of the payload if the delivery was late; otherwise null. The record that accepted the event would expire before the
@@ -104,14 +104,14 @@ public sealed record LatePayload(DateTimeOffset AcceptedAt, ReadOnlyMemory<byte>
 /// <summary>The endpoint refused an event.</summary>
 /// <param name="Attempt">The refused attempt.</param>
 /// <param name="Deferral">How long the event is deferred; null if it is parked.</param>
-/// <param name="RestoresBudget">
+/// <param name="ResetsRetries">
 /// Whether the attempt belongs to the current retry epoch, and therefore resets the retry state.
 /// </param>
 /// <param name="At">When the refusal was recorded.</param>
 public sealed record EventRefused(
     AttemptRecord Attempt,
     [property: JsonPropertyName("aside")] Backoff? Deferral,
-    bool RestoresBudget,
+    [property: JsonPropertyName("restores_budget")] bool ResetsRetries,
     DateTimeOffset At
 ) : SubscriptionEvent(At)
 {

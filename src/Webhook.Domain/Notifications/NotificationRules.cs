@@ -70,7 +70,7 @@ internal static class NotificationRules
     }
 
     private static SubscriptionState Recovered(SubscriptionState after, Outage outage, EventsDelivered e) =>
-        e.Deliveries.Any(d => d.RestoresBudget)
+        e.Deliveries.Any(d => d.ResetsRetries)
             ? Enqueue(
                 after,
                 after.Notifications with

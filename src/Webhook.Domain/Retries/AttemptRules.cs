@@ -210,7 +210,7 @@ internal static class AttemptRules
         return new EventRefused(
             ToRecord(state, outcome, Outcome.Refused),
             isParked ? null : RetryRules.BackoffAfter(outcome.Result, policy.Interval, TimeSpan.Zero, now),
-            RestoresBudget: true,
+            ResetsRetries: true,
             now)
         {
             Hold = requested == TimeSpan.Zero ? null : RetryRules.BackoffAfter(outcome.Result, TimeSpan.Zero, requested, now),

@@ -47,7 +47,7 @@ internal sealed partial class Rules
 
                 isOut = true;
             }
-            else if (isOut && happened is EventsDelivered delivered && delivered.Deliveries.Any(d => d.RestoresBudget))
+            else if (isOut && happened is EventsDelivered delivered && delivered.Deliveries.Any(d => d.ResetsRetries))
             {
                 (kind, isOut) = ("recovered", false);
             }

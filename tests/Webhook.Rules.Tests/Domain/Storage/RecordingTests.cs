@@ -219,7 +219,7 @@ public class RecordingTests
         subscription.Confirm();
         Assert.Equal(Phase.Waiting, subscription.Phase);
         Assert.Equal(["c"], subscription.QueuedIds);
-        Assert.Equal([true, true, false], subscription.Recorded<EventsDelivered>().SelectMany(e => e.Deliveries).Select(d => d.RestoresBudget));
+        Assert.Equal([true, true, false], subscription.Recorded<EventsDelivered>().SelectMany(e => e.Deliveries).Select(d => d.ResetsRetries));
     }
 
     [Fact]

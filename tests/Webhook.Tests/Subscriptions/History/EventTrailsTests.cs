@@ -29,7 +29,7 @@ public sealed class EventTrailsTests
     [Fact]
     public void A_replay_without_a_sequence_number_continues_the_parked_event()
     {
-        var parked = new EventRefused(Attempt(2, 3, Outcome.Refused), Deferral: null, RestoresBudget: false, At);
+        var parked = new EventRefused(Attempt(2, 3, Outcome.Refused), Deferral: null, ResetsRetries: false, At);
         SubscriptionEvent[] records = [Accepted(1), Delivered(1, 1), Accepted(2), parked, new ParkedEventReplayed("x", At.AddDays(1), Payload)];
         Assert.Equal(["#1 delivered", "#2 Parked"], Fold(records[..^1]));
         Assert.Equal(["#1 delivered", "#2 Queue"], Fold(records));
@@ -54,7 +54,7 @@ public sealed class EventTrailsTests
     public void An_event_waits_only_for_the_part_of_an_outage_that_it_spends_in_the_queue()
     {
         var outage = new PastOutage(At.AddHours(10), At.AddHours(20), Suspended: true, "HTTP 401 Unauthorized.");
-        var parked = new EventRefused(Attempt(1, 1, Outcome.Refused), Deferral: null, RestoresBudget: false, At.AddHours(2));
+        var parked = new EventRefused(Attempt(1, 1, Outcome.Refused), Deferral: null, ResetsRetries: false, At.AddHours(2));
         var filtered = Accepted(1) with { IsFiltered = true };
 
         Assert.Matches("waited 10 hours .*interrupted .*401", Wait(Accepted(1), DeliveredAt(30)));
@@ -98,7 +98,7 @@ public sealed class EventTrailsTests
     [Fact]
     public void Only_an_events_first_delivery_can_be_late()
     {
-        var parked = new EventRefused(Attempt(1, 1, Outcome.Refused), Deferral: null, RestoresBudget: false, At.AddHours(2));
+        var parked = new EventRefused(Attempt(1, 1, Outcome.Refused), Deferral: null, ResetsRetries: false, At.AddHours(2));
         var unparked = new ParkedEventReplayed("x", At.AddHours(25), Payload);
 
         Assert.Equal("24 hours late", Summary(Accepted(1), DeliveredAt(25)));

@@ -30,7 +30,7 @@ internal sealed class SubscriptionListReporter(
     private FilterResults? _filterResults;
 
     /// <summary>The record number at which the row was last written only because it was stale.</summary>
-    private long _refreshedSequence;
+    private long _refreshedRecord;
 
     private bool _isTimerSet;
 
@@ -108,7 +108,7 @@ internal sealed class SubscriptionListReporter(
             durable.Held.Parked.Count,
             SubscriptionViews.NextDueAt(durable, memory.Turn),
             fields.Generation,
-            durable.Sequence)
+            durable.LastRecord)
         {
             FailingSince = fields.FailingSince == 0 ? null : new DateTimeOffset(fields.FailingSince, TimeSpan.Zero),
             HasContact = fields.HasContact,
@@ -129,7 +129,7 @@ internal sealed class SubscriptionListReporter(
     /// Writes the row before passivation, unless the timer has written this state. An occasional event thus costs only one write.
     /// </summary>
     public void Passivating(SubscriptionState durable, DateTimeOffset now) =>
-        Report(durable, now, always: durable.Sequence != _refreshedSequence);
+        Report(durable, now, always: durable.LastRecord != _refreshedRecord);
 
     /// <summary>Handles the timer: writes the row if it has been stale ever since the timer was set.</summary>
     public void CountTimerFired(SubscriptionState durable, DateTimeOffset now)
@@ -138,7 +138,7 @@ internal sealed class SubscriptionListReporter(
         if (IsStale(durable))
         {
             Report(durable, now, always: true);
-            _refreshedSequence = durable.Sequence;
+            _refreshedRecord = durable.LastRecord;
         }
         else if (!_wasCorrect)
         {

@@ -45,14 +45,14 @@ public static class SubscriptionRules
         record.Parts.Aggregate(BeginRecord(state), ApplyAndNotify);
 
     /// <summary>Advances the record number, before the record's parts are applied.</summary>
-    internal static SubscriptionState BeginRecord(SubscriptionState state) => state with { Sequence = state.Sequence + 1 };
+    internal static SubscriptionState BeginRecord(SubscriptionState state) => state with { LastRecord = state.LastRecord + 1 };
 
     /// <summary>
     /// Applies one part of a record, and queues any operator notification that it causes. Most records have one part.
     /// </summary>
     internal static SubscriptionState ApplyAndNotify(SubscriptionState next, SubscriptionEvent record)
     {
-        var applied = ApplyPart(next.FollowUpsFrom is null ? next with { FollowUpsFrom = next.Sequence } : next, record);
+        var applied = ApplyPart(next.FollowUpsFrom is null ? next with { FollowUpsFrom = next.LastRecord } : next, record);
         return NotificationRules.Note(next, OutageHistory.Track(applied, record), record);
     }
 
@@ -119,7 +119,7 @@ public static class SubscriptionRules
         Filtered = next.Filtered + 1,
         FilterResults = FilterResults.After(next, e),
         Deduplication = next.Deduplication.Add(
-            new DeduplicationEntry(e.EventId, PayloadHash.Compute(e.Payload.Span), e.At, next.Sequence)),
+            new DeduplicationEntry(e.EventId, PayloadHash.Compute(e.Payload.Span), e.At, next.LastRecord)),
     };
 
     private static QueuedEvent CreateQueuedEvent(
@@ -127,7 +127,7 @@ public static class SubscriptionRules
         string eventId,
         DateTimeOffset at,
         ReadOnlyMemory<byte> payload
-    ) => new(NextPosition(next), next.Sequence, eventId, PayloadHash.Compute(payload.Span), at, payload, 0, null);
+    ) => new(NextPosition(next), next.LastRecord, eventId, PayloadHash.Compute(payload.Span), at, payload, 0, null);
 
     private static SubscriptionState Replayed(SubscriptionState next, DeliveredEventReplayed e)
     {
@@ -148,12 +148,12 @@ public static class SubscriptionRules
 
     private static SubscriptionState Replayed(SubscriptionState next, ParkedEventReplayed e) => next with
     {
-        Held = next.Held.Replay(e.EventId, NextPosition(next), next.Sequence, e.At),
+        Held = next.Held.Replay(e.EventId, NextPosition(next), next.LastRecord, e.At),
         LastPosition = NextPosition(next),
         FilterResults = FilterResults.AfterReplay(next, e.IsFilterPass),
     };
 
-    private static long NextPosition(SubscriptionState next) => Math.Max(next.LastPosition + 1, next.Sequence);
+    private static long NextPosition(SubscriptionState next) => Math.Max(next.LastPosition + 1, next.LastRecord);
 
     private static SubscriptionState Delivered(SubscriptionState next, EventsDelivered e)
     {
@@ -191,7 +191,7 @@ public static class SubscriptionRules
         var ids = e.GetKeys().Select(key => key.EventId).ToHashSet(StringComparer.Ordinal);
         return next with
         {
-            ErasureRecord = next.Sequence,
+            ErasureRecord = next.LastRecord,
             Held = e.EventIds.Aggregate(next.Held, (held, eventId) => held.Remove(eventId)),
             Attempts = [.. next.Attempts.Select(a => ids.Contains(a.EventId) ? a.WithoutResponse() : a)],
             LastError = SubscriptionViews.LastFailure(next) is { } failure && !ids.Contains(failure.EventId)
@@ -247,11 +247,11 @@ public static class SubscriptionRules
     /// </summary>
     private static SubscriptionState Created(SubscriptionState next, SubscriptionCreated e) => new()
     {
-        Sequence = next.Sequence,
+        LastRecord = next.LastRecord,
         LastPosition = next.LastPosition,
         LastNumber = next.LastNumber,
         Generation = e.Generation,
-        CreationRecord = next.Sequence,
+        CreationRecord = next.LastRecord,
         RetryEpoch = next.RetryEpoch + 1,
         ControlVersion = next.ControlVersion,
         Settings = e.Settings,
@@ -306,7 +306,7 @@ public static class SubscriptionRules
         next with { RetryEpoch = next.RetryEpoch + 1, Retry = null, IsSuspended = false };
 
     private static SubscriptionState WithFollowUp(SubscriptionState next) =>
-        next with { FollowUps = RecordRange.Append(next.FollowUps, next.Sequence) };
+        next with { FollowUps = RecordRange.Append(next.FollowUps, next.LastRecord) };
 
     private static SubscriptionState WithNewControlVersion(SubscriptionState next) =>
         next with { ControlVersion = next.ControlVersion + 1 };

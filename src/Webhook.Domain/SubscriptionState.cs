@@ -13,7 +13,7 @@ public sealed record SubscriptionState
     public static readonly SubscriptionState Initial = new();
 
     /// <summary>The record number of the last applied record: its position in the journal.</summary>
-    public long Sequence { get; init; }
+    public long LastRecord { get; init; }
 
     /// <summary>
     /// The last queue position assigned. It grows with each event and is never below the number of the record that

@@ -42,7 +42,7 @@ public static class SubscriptionViews
 
     public static GenerationStart StartOf(SubscriptionState durable) => new(durable.CreationRecord)
     {
-        Latest = durable.Sequence,
+        Latest = durable.LastRecord,
         FollowUps = durable.FollowUps.IsEmpty ? null : [.. durable.FollowUps],
         FollowUpsFrom = durable.FollowUpsFrom,
     };

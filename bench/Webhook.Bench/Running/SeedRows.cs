@@ -27,7 +27,7 @@ internal static class SeedRows
     };
 
     public static SnapshotRow FromSnapshot(string subscription, SubscriptionSnapshot snapshot) => new(
-        SubscriptionActor.PersistenceIdOf(subscription), snapshot.State.Sequence, DateTimeOffset.UtcNow.UtcTicks,
+        SubscriptionActor.PersistenceIdOf(subscription), snapshot.State.LastRecord, DateTimeOffset.UtcNow.UtcTicks,
         JournalRecords.Table.Write(snapshot), JournalRecords.Table.ManifestOf(snapshot), JournalSerializer.Number);
 
     /// <summary>Builds each chunk while the database is storing the previous one.</summary>

@@ -94,7 +94,7 @@ internal sealed class SeededCustomer
 
         var state = SubscriptionRules.Apply(SubscriptionState.Initial, _created) with
         {
-            Sequence = (2 * last) + 1,
+            LastRecord = (2 * last) + 1,
             LastPosition = 2 * last,
             LastNumber = last,
             Delivered = last,

@@ -24,7 +24,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
     public async Task<RepairDecision> RepairAsync(
         string subscriptionId, SubscriptionSnapshot known, Lineage lineage, long? otherOwnerAt = null)
     {
-        var (id, sequence) = (SubscriptionActor.PersistenceIdOf(subscriptionId), known.State.Sequence);
+        var (id, sequence) = (SubscriptionActor.PersistenceIdOf(subscriptionId), known.State.LastRecord);
         // Every passivation comes here, so the usual case needs only one shared query.
         if (await _lastRecords.GetAsync(id) is { } last && last.SequenceNumber == sequence)
         {
@@ -86,7 +86,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
             .InsertOrReplaceAsync(new SnapshotRecord
             {
                 PersistenceId = persistenceId,
-                SequenceNumber = known.State.Sequence,
+                SequenceNumber = known.State.LastRecord,
                 Created = now.UtcTicks,
                 Snapshot = JournalRecords.Table.Write(known),
                 Manifest = JournalRecords.Table.ManifestOf(known),

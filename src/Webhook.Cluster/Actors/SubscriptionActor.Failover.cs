@@ -108,7 +108,7 @@ public sealed partial class SubscriptionActor
     /// <summary>An incarnation's first successful write ends the backoff that earlier incarnations left.</summary>
     private void EndBackoff()
     {
-        if (_machine.Durable.Sequence == _recoveredRecord + 1)
+        if (_machine.Durable.LastRecord == _recoveredRecord + 1)
         {
             _services.Stopped.RemoveBackoff(_id);
         }
@@ -116,12 +116,12 @@ public sealed partial class SubscriptionActor
 
     private void OnRecoveryCompleted()
     {
-        if (_machine.Durable.Sequence != LastSequenceNr)
+        if (_machine.Durable.LastRecord != LastSequenceNr)
         {
             // Stop instead of throwing: the shard restarts the actor with a backoff, but a supervisor would loop without one.
             Log.Error(
                 "Subscription {0}: records are missing (journal at {1}, recovered state at {2}); will retry recovery", _id,
-                LastSequenceNr, _machine.Durable.Sequence);
+                LastSequenceNr, _machine.Durable.LastRecord);
             Context.Stop(Self);
             return;
         }
@@ -385,6 +385,6 @@ public sealed partial class SubscriptionActor
         Log.Warning(
             "Subscription {0}: restored the last {1} records from memory. The database had lost them, probably in a failover to "
                 + "a lagging standby",
-            _id, state.Sequence - decision.LastRecord);
+            _id, state.LastRecord - decision.LastRecord);
     }
 }

@@ -124,7 +124,7 @@ internal static class NotificationRules
         };
 
     private static OperatorNotification Create(SubscriptionState after, string type, DateTimeOffset at) =>
-        new(after.Sequence, type, at, after.Settings!.Host, after.Held.Queued.Count, after.Held.Parked.Count);
+        new(after.LastRecord, type, at, after.Settings!.Host, after.Held.Queued.Count, after.Held.Parked.Count);
 
     private static SubscriptionState Enqueue(
         SubscriptionState after, OperatorNotifications notifications, OperatorNotification notification)

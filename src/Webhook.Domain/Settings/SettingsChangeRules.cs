@@ -22,7 +22,7 @@ internal static class SettingsChangeRules
         DeliveryPolicy policy, SubscriptionState state, PutSubscription command, DateTimeOffset now)
     {
         // Any journal record proves that the id has existed, even if a failover lost the creation record.
-        if (command is AcceptInvitation && state.Sequence > 0)
+        if (command is AcceptInvitation && state.LastRecord > 0)
         {
             return Decision.Rejected(CommandError.Exists, null, "An invitation cannot be used for an id that has ever existed.");
         }

@@ -8,9 +8,9 @@ internal static class RecoveryRules
     /// <summary>Applies the record with the number <paramref name="sequence"/>.</summary>
     public static SubscriptionState Apply(SubscriptionState state, SubscriptionEvent record, long sequence)
     {
-        if (sequence > state.Sequence + 1)
+        if (sequence > state.LastRecord + 1)
         {
-            state = state with { Sequence = sequence - 1 };
+            state = state with { LastRecord = sequence - 1 };
         }
 
         // If the creation record is missing, later records have nothing to apply to.

@@ -40,7 +40,7 @@ internal static class RepairRules
     /// <param name="decision">The decision about the incarnation's own state.</param>
     /// <param name="ahead">The incarnation's state now, including its pending writes.</param>
     public static bool IsOvertaken(RepairDecision decision, SubscriptionState ahead) =>
-        decision.Repair == Repair.Resend || decision.LastRecord > ahead.Sequence;
+        decision.Repair == Repair.Resend || decision.LastRecord > ahead.LastRecord;
 
     /// <summary>The queued and parked events of a state that cannot be restored, oldest first, as far as the limits go.</summary>
     public static IEnumerable<QueuedEvent> EventsToResend(SubscriptionState state, DateTimeOffset stoppedAt) =>

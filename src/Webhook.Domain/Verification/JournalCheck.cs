@@ -84,7 +84,7 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
             }
         }
 
-        if (position > snapshot.Sequence)
+        if (position > snapshot.LastRecord)
         {
             Recover(position, record);
         }
@@ -94,7 +94,7 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
     public void AddDeleted(long position)
     {
         MoveTo(position, isGapExpected: true);
-        if (position > snapshot.Sequence)
+        if (position > snapshot.LastRecord)
         {
             _missing.Add(position);
         }
@@ -116,7 +116,7 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
     public void Close(long listed)
     {
         var lostTail = new NumberSet();
-        lostTail.Add(_last + 1, Math.Max(listed, snapshot.Sequence));
+        lostTail.Add(_last + 1, Math.Max(listed, snapshot.LastRecord));
         Note(report.Damage, _missing, "Recovery needs records that are missing, or a snapshot that covers them");
         Note(report.Damage, lostTail, "The latest records are missing");
         Note(report.Damage, _unreadable, "Records are corrupt, or were written by a newer version");
@@ -172,11 +172,11 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
 
     private void MoveTo(long position, bool isGapExpected)
     {
-        _missing.Add(Math.Max(_last, snapshot.Sequence) + 1, position - 1);
+        _missing.Add(Math.Max(_last, snapshot.LastRecord) + 1, position - 1);
         if (_isUnswept && !isGapExpected)
         {
             var history = _ledger.HasNumbered ? _missingHistory : _missingEarlyHistory;
-            history.Add(_last + 1, Math.Min(position - 1, snapshot.Sequence));
+            history.Add(_last + 1, Math.Min(position - 1, snapshot.LastRecord));
         }
 
         // A sweep may have deleted the creation record.

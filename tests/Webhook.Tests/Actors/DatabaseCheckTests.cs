@@ -38,7 +38,7 @@ public sealed class DatabaseCheckTests : ActorSpec
     public void An_actor_recovers_again_if_the_journal_has_grown_during_its_repair()
     {
         Stop(StartSubscription());
-        Surroundings.OnRepair = known => Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence + 1));
+        Surroundings.OnRepair = known => Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord + 1));
 
         var actor = StartActor();
 

@@ -75,13 +75,13 @@ public class StoppedActorsTests
     [Fact]
     public void A_state_is_kept_until_it_is_resolved_but_a_backoff_expires()
     {
-        _stopped.AddState("a", new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = 7 }, []), Lineage.None, TestSubscription.Epoch);
+        _stopped.AddState("a", new SubscriptionSnapshot(SubscriptionState.Initial with { LastRecord = 7 }, []), Lineage.None, TestSubscription.Epoch);
         Fail(TestSubscription.Epoch);
         _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddMinutes(1));
         Assert.NotNull(WaitOf("a"));
         _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddDays(2));
         Assert.Null(WaitOf("a"));
-        Assert.Equal(7, _stopped.FindState("a")?.Snapshot.State.Sequence);
+        Assert.Equal(7, _stopped.FindState("a")?.Snapshot.State.LastRecord);
         _stopped.Remove(_stopped.FindState("a")!);
         Assert.Empty(_stopped.States);
     }

@@ -31,7 +31,7 @@ public sealed class WindowUnloadingTests : ActorSpec
         var checks = 0;
         Surroundings.OnRepair = known => Interlocked.Increment(ref checks) == 1
             ? Task.FromException<RepairDecision>(new TimeoutException())
-            : Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
+            : Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
         var startedAt = Time.Now;
 
         Fill(1);
@@ -66,7 +66,7 @@ public sealed class WindowUnloadingTests : ActorSpec
                 Services.Stopped.Rounds.Begin();
             }
 
-            return Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
+            return Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
         };
 
         Fill(1);
@@ -82,7 +82,7 @@ public sealed class WindowUnloadingTests : ActorSpec
         RepairDecision? decision = null;
         Surroundings.OnRepair = known =>
         {
-            decision = new RepairDecision(Repair.None, known.State.Sequence);
+            decision = new RepairDecision(Repair.None, known.State.LastRecord);
             return check.Task;
         };
         Fill(1);
@@ -164,7 +164,7 @@ public sealed class WindowUnloadingTests : ActorSpec
         Surroundings.OnRepair = known =>
         {
             isChecked = true;
-            return Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
+            return Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
         };
 
         Fill(1.2);

@@ -80,7 +80,7 @@ internal sealed record SnapshotHeader(
 
         DeduplicationBlock.Write(remembered, payloads.AsSpan(at));
         var header = new SnapshotHeader(
-            state.Sequence,
+            state.LastRecord,
             state.Generation,
             state.CreationRecord,
             state.RetryEpoch,
@@ -127,7 +127,7 @@ internal sealed record SnapshotHeader(
         var held = EventQueue.Restore(Restore(header.Outbox, payloads, 0), Restore(header.Parked, payloads, outboxBytes));
         var state = new SubscriptionState
         {
-            Sequence = header.Sequence,
+            LastRecord = header.Sequence,
             LastPosition = header.LastPlace!.Value,
             LastNumber = header.LastNumber ?? 0,
             Generation = header.Generation,

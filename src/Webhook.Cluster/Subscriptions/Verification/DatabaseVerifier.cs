@@ -135,7 +135,7 @@ internal sealed class DatabaseVerifier(
         {
             var snapshot = await stored.ReadSnapshotAsync(persistenceId, cancellation);
             var start = snapshot is null ? SubscriptionState.Initial : TryRead<SubscriptionSnapshot>(snapshot)?.State;
-            if (start is null || start.Sequence != (snapshot?.SequenceNumber ?? 0))
+            if (start is null || start.LastRecord != (snapshot?.SequenceNumber ?? 0))
             {
                 report.Damage.Add(
                     $"The snapshot at record {snapshot?.SequenceNumber} is corrupt, or was written by a newer version.");

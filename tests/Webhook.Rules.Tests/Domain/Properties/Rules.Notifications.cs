@@ -63,7 +63,7 @@ internal sealed partial class Rules
             isFull &= happened is not (EventsDelivered or EventDropped) || IsStillFull(state);
             if (kind is not null)
             {
-                yield return $"{TestSubscription.Id}:{state.Sequence}:{kind}";
+                yield return $"{TestSubscription.Id}:{state.LastRecord}:{kind}";
             }
         }
     }

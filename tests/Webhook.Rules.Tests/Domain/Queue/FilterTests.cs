@@ -68,7 +68,7 @@ public class FilterTests
     public void A_filtered_event_whose_record_was_lost_is_accepted_again_after_the_repair()
     {
         Accept("out-1");
-        var highest = _state.Sequence;
+        var highest = _state.LastRecord;
         Accept("out-2");
         Accept("in-3");
         _state = new SubscriptionSnapshot(_state, []).WithoutLostFilteredEvents(highest).State;

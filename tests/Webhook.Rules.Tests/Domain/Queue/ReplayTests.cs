@@ -43,7 +43,7 @@ public class ReplayTests
         var late = new ReplayDeliveredEvent(TestSubscription.Id, "a", "a"u8.ToArray());
         Assert.Equal(CommandError.Conflict, Assert.IsType<CommandRejected>(subscription.Do(late with { ReadAt = readAt })).Reason);
         Assert.Single(subscription.Posts);
-        Assert.IsType<Replayed>(subscription.Do(late with { ReadAt = subscription.Durable.Sequence }));
+        Assert.IsType<Replayed>(subscription.Do(late with { ReadAt = subscription.Durable.LastRecord }));
     }
 
     [Fact]

@@ -44,8 +44,8 @@ public sealed class InvitationTests
 
     private static void AssertRejected(TestSubscription subscription)
     {
-        var before = subscription.Durable.Sequence;
+        var before = subscription.Durable.LastRecord;
         Assert.Equal(CommandError.Exists, Assert.IsType<CommandRejected>(subscription.Do(Accept)).Reason);
-        Assert.Equal(before, subscription.Ahead.Sequence);
+        Assert.Equal(before, subscription.Ahead.LastRecord);
     }
 }

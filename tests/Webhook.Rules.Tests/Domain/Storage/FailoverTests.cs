@@ -19,7 +19,7 @@ public sealed class FailoverTests
                 var subscription = Eventful();
                 subscription.Restart(isLost: number => number >= first && number <= last);
                 Assert.Equal(last - first + 1, subscription.MissingRecords);
-                Assert.InRange(subscription.Durable.Sequence, records, long.MaxValue);
+                Assert.InRange(subscription.Durable.LastRecord, records, long.MaxValue);
                 subscription.Endpoint = _ => End.Ok;
                 Assert.IsNotType<Rejected>(subscription.Put(url: TestSubscription.Url, discard: false));
                 subscription.Resume();
@@ -121,10 +121,10 @@ public sealed class FailoverTests
 
         var again = known.RecordsAfter(numbers["a"], subscription.Now).ToDictionary();
         // The first lost number is taken too, so that a concurrent writer conflicts with the restore.
-        Assert.Equal([numbers["a"] + 1, numbers["b"], known.State.Sequence], again.Keys.Order());
+        Assert.Equal([numbers["a"] + 1, numbers["b"], known.State.LastRecord], again.Keys.Order());
         Assert.Equal("b", Assert.Single(Assert.IsType<EventsAccepted>(again[numbers["b"]]).Accepted).EventId);
-        var last = again[known.State.Sequence];
-        Assert.Equal(Dump.Of(known.State with { Sequence = known.State.Sequence + 1 }), Dump.Of(SubscriptionRules.Apply(known.State, last)));
+        var last = again[known.State.LastRecord];
+        Assert.Equal(Dump.Of(known.State with { LastRecord = known.State.LastRecord + 1 }), Dump.Of(SubscriptionRules.Apply(known.State, last)));
     }
 
     [Fact]

@@ -83,7 +83,7 @@ public class RecordingTests
         Assert.Equal(["a", "b"], shared.Delivered!.Deliveries.Select(d => d.Attempt.EventId));
         Assert.Equal(["c"], subscription.QueuedIds);
         Assert.Equal(["c"], subscription.OpenIds);
-        Assert.Equal((2, subscription.Journal.Count), (subscription.Durable.Delivered, subscription.Durable.Sequence));
+        Assert.Equal((2, subscription.Journal.Count), (subscription.Durable.Delivered, subscription.Durable.LastRecord));
         Assert.Empty(subscription.InFlight.Unrecorded);
     }
 

@@ -20,7 +20,7 @@ public class SnapshotRulesTests
             subscription.Accept($"e{i}");
         }
 
-        Assert.Equal(due, SnapshotRules.IsDue(subscription.Durable with { Sequence = 1_000 + since }, sequence: 1_000, subscription.Durable.LastPosition));
+        Assert.Equal(due, SnapshotRules.IsDue(subscription.Durable with { LastRecord = 1_000 + since }, sequence: 1_000, subscription.Durable.LastPosition));
     }
 
     [Theory]
@@ -31,7 +31,7 @@ public class SnapshotRulesTests
     public void A_large_deduplication_window_delays_the_next_snapshot(int remembered, int since, bool due)
     {
         var ids = Enumerable.Range(0, remembered).Select(i => new DeduplicationEntry($"e{i}", default, TestSubscription.Epoch, i)).ToList();
-        var state = TestSubscription.Active().Durable with { Sequence = 1_000 + since, Deduplication = DeduplicationWindow.Restore(ids) };
+        var state = TestSubscription.Active().Durable with { LastRecord = 1_000 + since, Deduplication = DeduplicationWindow.Restore(ids) };
         Assert.Equal(due, SnapshotRules.IsDue(state, sequence: 1_000, state.LastPosition));
     }
 
@@ -40,14 +40,14 @@ public class SnapshotRulesTests
     [InlineData(200, true)]
     public void Events_that_share_a_record_count_separately_toward_a_snapshot(int since, bool due)
     {
-        var state = TestSubscription.Active().Durable with { Sequence = 1_003, LastPosition = 5_000 + since };
+        var state = TestSubscription.Active().Durable with { LastRecord = 1_003, LastPosition = 5_000 + since };
         Assert.Equal(due, SnapshotRules.IsDue(state, sequence: 1_000, lastPosition: 5_000));
     }
 
     [Fact]
     public void A_jump_in_queue_position_is_not_counted_twice()
     {
-        var state = TestSubscription.Active().Durable with { Sequence = 5_001, LastPosition = 5_001 };
+        var state = TestSubscription.Active().Durable with { LastRecord = 5_001, LastPosition = 5_001 };
         Assert.False(SnapshotRules.IsDue(state, sequence: 4_900, lastPosition: 1_000));
     }
 

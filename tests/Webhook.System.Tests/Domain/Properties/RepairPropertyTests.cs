@@ -83,7 +83,7 @@ public sealed class RepairPropertyTests
             _ when _running.State.Generation == 0 => ("create", Create),
             < 55 => ("accept", () => Accept($"event-{_ticks}")),
             < 57 => ("recreate", Create),
-            < 63 => ("snapshot", () => Commit(Stored with { Snapshots = Stored.Snapshots.SetItem(_running.State.Sequence, _running) })),
+            < 63 => ("snapshot", () => Commit(Stored with { Snapshots = Stored.Snapshots.SetItem(_running.State.LastRecord, _running) })),
             < 73 => ("stop", Stop),
             < 79 => ("stop during a write", StopDuringWrite),
             < 86 => ("check", () => Check()),
@@ -109,7 +109,7 @@ public sealed class RepairPropertyTests
         {
             var copy = Stored.Snapshots.Values.LastOrDefault() ?? new Copy(SubscriptionState.Initial, Lineage.None, []);
             copy = copy with { Lineage = Lineage.None.ExistingAt(Now.UtcTicks) };
-            return Stored.Rows.Values.Where(row => row.Stored.Sequence > copy.State.Sequence).Aggregate(copy, Apply);
+            return Stored.Rows.Values.Where(row => row.Stored.Sequence > copy.State.LastRecord).Aggregate(copy, Apply);
         }
 
         private static Copy Apply(Copy copy, Row row) => new(
@@ -189,7 +189,7 @@ public sealed class RepairPropertyTests
         }
 
         private Row CreateRow(SubscriptionEvent record) =>
-            new(new StoredRecord(_running!.State.Sequence + 1, _writer, Now.UtcTicks), record, [++_ticks]);
+            new(new StoredRecord(_running!.State.LastRecord + 1, _writer, Now.UtcTicks), record, [++_ticks]);
 
         private bool TryWrite(SubscriptionEvent record)
         {
@@ -265,7 +265,7 @@ public sealed class RepairPropertyTests
                 return false;
             }
 
-            if (Compare(kept, owner.Sequence).Repair == Repair.None)
+            if (Compare(kept, owner.LastRecord).Repair == Repair.None)
             {
                 return true;
             }
@@ -287,7 +287,7 @@ public sealed class RepairPropertyTests
 
         private RepairDecision Compare(Copy copy, long? otherOwnerAt = null)
         {
-            var sequence = copy.State.Sequence;
+            var sequence = copy.State.LastRecord;
             var closest = Stored.Rows.Values.LastOrDefault(row => row.Stored.Sequence <= sequence);
             var decision = RepairRules.Decide(
                 sequence, copy.Lineage, new StoredJournal(closest?.Stored, Stored.LastRecord, Stored.Snapshots.Keys.LastOrDefault()), otherOwnerAt);

@@ -47,7 +47,7 @@ public sealed class EventLookupTests : IDisposable
         Assert.Equal("e4 #4, e7 #7, e9 #9, e20 #20", await ReadAsync(journal, "#4", "e7", "#9", "e20", "#2", "other"));
 
         var window = await new JournalReader(_database).GetWindowAsync(Id, new RecordRange(1, long.MaxValue), 3, descending: true, CancellationToken.None);
-        Assert.Equal(journal.State.Sequence - 2, window.First);
+        Assert.Equal(journal.State.LastRecord - 2, window.First);
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class EventLookupTests : IDisposable
         var between = Pad(journal, 3_000);
         journal.Replay(e);
         journal.Deliver(journal.Held);
-        var lastDelivery = journal.State.Sequence;
+        var lastDelivery = journal.State.LastRecord;
         var after = Pad(journal, 1_000);
         await journal.FlushAsync();
         foreach (var (first, last) in new[] { before, between, after })
@@ -112,9 +112,9 @@ public sealed class EventLookupTests : IDisposable
         await journal.SweepAsync();
         Pad(journal, JournalReader.Window);
         await journal.FlushAsync();
-        foreach (var upgradedAt in new long?[] { null, journal.State.Sequence })
+        foreach (var upgradedAt in new long?[] { null, journal.State.LastRecord })
         {
-            var start = new GenerationStart(1) { FollowUpsFrom = upgradedAt, Latest = journal.State.Sequence };
+            var start = new GenerationStart(1) { FollowUpsFrom = upgradedAt, Latest = journal.State.LastRecord };
             var lookup = await new EventHistory(new JournalReader(_database)).LookupAsync(Id, start, CancellationToken.None);
             Assert.False((await ReadTrailAsync(lookup, "#1")).Payload.IsEmpty);
         }
@@ -221,7 +221,7 @@ public sealed class EventLookupTests : IDisposable
             journal.Write(CommitBarrier.Create(journal.Now));
         }
 
-        return new RecordRange(journal.State.Sequence - records + 1, journal.State.Sequence);
+        return new RecordRange(journal.State.LastRecord - records + 1, journal.State.LastRecord);
     }
 
     private static async Task<EventTrail> ReadTrailAsync(EventLookup lookup, string reference) =>

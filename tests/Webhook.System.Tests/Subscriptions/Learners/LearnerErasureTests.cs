@@ -89,7 +89,7 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
         journal.Now += RetentionRules.LateAfter;
         journal.Deliver(journal.Held);
         await journal.FlushAsync();
-        var rows = await new JournalReader(database).RowsAsync("late", [journal.State.Sequence], CancellationToken.None);
+        var rows = await new JournalReader(database).RowsAsync("late", [journal.State.LastRecord], CancellationToken.None);
         Assert.True(RecordFilter.ForLearner(new LearnerKey("sample@example.com", null)).MayMatch(Assert.Single(rows)));
     }
 

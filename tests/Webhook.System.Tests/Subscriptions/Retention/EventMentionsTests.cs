@@ -39,7 +39,7 @@ public sealed class EventMentionsTests : IDisposable
                 var expected = all.Where(row => HistoryEntry.In(row).Any(entry => ids.Contains(entry.EventId)))
                     .Select(row => row.SequenceNumber).ToHashSet();
 
-                var selected = await reader.ReadAsync(EventMentions.Query(Id, journal.State.Sequence, ids))
+                var selected = await reader.ReadAsync(EventMentions.Query(Id, journal.State.LastRecord, ids))
                     .Select(row => row.SequenceNumber).ToHashSetAsync();
 
                 Assert.InRange(expected.Count, 10, all.Count / 4);

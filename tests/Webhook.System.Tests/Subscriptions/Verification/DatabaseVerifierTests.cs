@@ -141,7 +141,7 @@ public sealed class DatabaseVerifierTests : IDisposable
         using var journal = await OpenAsync();
         journal.Deliver(journal.Accept(1));
         var deliveredLater = journal.Accept(1);
-        var highest = journal.State.Sequence;
+        var highest = journal.State.LastRecord;
         journal.Deliver(deliveredLater);
         journal.Deliver(journal.Accept(1));
         journal.Accept(1);

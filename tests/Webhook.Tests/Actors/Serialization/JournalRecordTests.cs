@@ -353,7 +353,7 @@ public sealed class JournalRecordTests
         var state = new SubscriptionEvent[] { several, new ParkedEventReplayed("event-1", At, Payload) }.Aggregate(Full(), SubscriptionRules.Apply);
         var read = ((SubscriptionSnapshot)JournalRecords.Table.Read(JournalRecords.Table.Write(new SubscriptionSnapshot(state, [])), JournalRecords.Snapshot)).State;
         Assert.Equal(state.Held.Queued.Values.Select(Facts), read.Held.Queued.Values.Select(Facts));
-        Assert.Equal((9, 11), (read.Sequence, read.LastPosition));
+        Assert.Equal((9, 11), (read.LastRecord, read.LastPosition));
 
         static (string, long, long, bool) Facts(QueuedEvent e) => (e.EventId, e.Position, e.PayloadRecord, e.IsReplayed);
     }

@@ -70,7 +70,7 @@ internal sealed class SimulatedJournal : IDisposable
     {
         _discarded.AddRange(RetentionRules.DiscardedBy(State, record));
         State = SubscriptionRules.Apply(State, record);
-        Store(State.Sequence, record);
+        Store(State.LastRecord, record);
     }
 
     /// <summary>Stores a record without applying it.</summary>
@@ -128,7 +128,7 @@ internal sealed class SimulatedJournal : IDisposable
     }
 
     /// <summary>Leaves record numbers unused, for rows that the test inserts itself.</summary>
-    public void SkipRecords(long count) => State = State with { Sequence = State.Sequence + count };
+    public void SkipRecords(long count) => State = State with { LastRecord = State.LastRecord + count };
 
     public async Task SaveSnapshotAsync()
     {
@@ -140,7 +140,7 @@ internal sealed class SimulatedJournal : IDisposable
             await connection.ExecuteAsync("DELETE FROM snapshot WHERE persistence_id = @id", id);
             await connection.ExecuteAsync(
                 "INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot, manifest, serializer_id) VALUES (@id, @last, 0, @state, @manifest, 8402)",
-                id, new DataParameter("last", State.Sequence), new DataParameter("state", JournalRecords.Table.Write(snapshot)),
+                id, new DataParameter("last", State.LastRecord), new DataParameter("state", JournalRecords.Table.Write(snapshot)),
                 new DataParameter("manifest", JournalRecords.Table.ManifestOf(snapshot)));
         });
     }
@@ -148,7 +148,7 @@ internal sealed class SimulatedJournal : IDisposable
     private async Task PruneAsync(DateTimeOffset? writtenBefore)
     {
         await SaveSnapshotAsync();
-        var deletion = new PayloadDeletion(_id, State.Sequence, writtenBefore, [.. _discarded], State.Held);
+        var deletion = new PayloadDeletion(_id, State.LastRecord, writtenBefore, [.. _discarded], State.Held);
         await _pruner.RunAsync(deletion with { Start = SubscriptionViews.StartOf(State) });
         _discarded.Clear();
     }

@@ -37,7 +37,7 @@ public sealed class StatementScanTests : IAsyncLifetime, IDisposable
         {
             _journal.Now = Day(day * 4);
             await _journal.SweepAsync();
-            var highest = _journal.State.Sequence;
+            var highest = _journal.State.LastRecord;
             _journal.Deliver(_journal.Accept(1));
             if (day % 2 == 1)
             {
@@ -176,7 +176,7 @@ public sealed class StatementScanTests : IAsyncLifetime, IDisposable
             // Follow-ups that are close together share a range.
             _journal.SkipRecords(1_000);
             _journal.Deliver(_journal.Accept(1));
-            records.Add(_journal.State.Sequence - 1);
+            records.Add(_journal.State.LastRecord - 1);
         }
 
         return [records[3]];

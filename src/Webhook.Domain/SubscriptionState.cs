@@ -140,7 +140,7 @@ public sealed record SubscriptionState
     public bool LastTimedOut => Attempts is [.., { TimedOut: true }];
 }
 
-/// <summary>The delivery status of a subscription.</summary>
+/// <summary>A subscription's phase: whether it is sending, and if not, why.</summary>
 public enum Phase
 {
     /// <summary>No event is due.</summary>

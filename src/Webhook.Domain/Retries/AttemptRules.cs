@@ -177,7 +177,10 @@ internal static class AttemptRules
         return queued is null || queued.Refusals == 0 || DeliveredSinceRefusal(state, queued, state.Delivered);
     }
 
-    /// <summary>False for an attempt that started before the retry state changed. Its outcome is only displayed.</summary>
+    /// <summary>
+    /// False for an attempt that started before the retry state changed. Its failure uses up no retry, but its
+    /// <c>Retry-After</c> can extend the current wait.
+    /// </summary>
     public static bool IsCurrent(SubscriptionState state, AttemptOutcome outcome) =>
         outcome.Attempt.CreationRecord == state.CreationRecord && outcome.Attempt.RetryEpoch == state.RetryEpoch;
 

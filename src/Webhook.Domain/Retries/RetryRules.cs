@@ -178,7 +178,10 @@ internal static class RetryRules
 }
 
 /// <summary>A scheduled retry.</summary>
-/// <param name="Number">The number of the next retry, starting at 1.</param>
+/// <param name="Number">
+/// The number of the regular retry, starting at 1. It is 0 if no regular retry has been scheduled yet, and the wait is only for a
+/// quick retry or a <c>Retry-After</c>.
+/// </param>
 /// <param name="Wait">The wait until the retry is due.</param>
 public sealed record Retry(int Number, Backoff Wait)
 {

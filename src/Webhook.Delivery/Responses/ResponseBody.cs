@@ -12,7 +12,7 @@ namespace Webhook.Delivery;
 /// <param name="Text">The text with its line breaks. For an HTML page, the title and the visible text.</param>
 /// <param name="Excerpt">A one-line excerpt of at most 256 bytes: the start of the body, or its error messages.</param>
 /// <param name="IsPage">Whether the body is an HTML page.</param>
-internal sealed record ResponseBody(string Text, string Excerpt, bool IsPage)
+internal sealed partial record ResponseBody(string Text, string Excerpt, bool IsPage)
 {
     public static readonly ResponseBody None = new("", "", false);
 
@@ -20,19 +20,15 @@ internal sealed record ResponseBody(string Text, string Excerpt, bool IsPage)
     private const int MaxDecompressedBytes = 16 * 1024;
 
     /// <summary>Matches in linear time, so that an endpoint cannot cause catastrophic backtracking.</summary>
-    private const RegexOptions Linear =
-        RegexOptions.NonBacktracking | RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.CultureInvariant;
+    private const RegexOptions Linear = RegexOptions.NonBacktracking | Markup;
+
+    private const RegexOptions Markup = RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.CultureInvariant;
 
     private static readonly Regex Page = new(@"<(!doctype\s+html|html|head|body|title|h1)\b", Linear);
     private static readonly Regex Charset = new(
         @"(<meta[^>]*charset|<\?xml[^>]*encoding)\s*=\s*[""']?(?<name>[\w-]+)",
         Linear);
     private static readonly Regex Title = new(@"<title\b[^>]*>(.*?)(</title\s*>|\z)", Linear);
-    private static readonly Regex HiddenMarkup = new(
-        @"<!--.*?(-->|\z)|<(script|style|template|svg)\b.*?(</(script|style|template|svg)\s*>|\z)",
-        Linear);
-    private static readonly Regex Tag = new(@"</?[a-z!?][^>]*(>|\z)", Linear);
-    private static readonly Regex Spaces = new(@"\s+", Linear);
 
     /// <summary>Matches a JSON Unicode escape or an escaped surrogate pair.</summary>
     private static readonly Regex Escape = new(
@@ -52,6 +48,17 @@ internal sealed record ResponseBody(string Text, string Excerpt, bool IsPage)
         ["eucJP-win"] = 51932,
         ["eucJP-ms"] = 51932,
     };
+
+    // These patterns cover most of a page, and generated code is several times as fast. They stay linear because a match that
+    // has begun cannot fail: it ends at the end of the text at the latest.
+    [GeneratedRegex(@"<!--.*?(?:-->|\z)|<(?:script|style|template|svg)\b.*?(?:</(?:script|style|template|svg)\s*>|\z)", Markup)]
+    private static partial Regex HiddenMarkup { get; }
+
+    [GeneratedRegex(@"</?[a-z!?][^>]*(?:>|\z)", Markup)]
+    private static partial Regex Tag { get; }
+
+    [GeneratedRegex(@"\s+")]
+    private static partial Regex Spaces { get; }
 
     /// <summary>Decompresses, decodes and redacts <paramref name="body"/>.</summary>
     /// <param name="body">The raw bytes, possibly truncated.</param>

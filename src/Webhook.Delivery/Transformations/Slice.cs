@@ -34,7 +34,7 @@ internal sealed class Slice(int? start, int? stop, int step, WorkMeter meter) : 
     private string Select(string text)
     {
         var positions = GetPositions(TextCharacters.Count(text, CharactersNeeded(), meter));
-        return TextCharacters.Select(text, positions, meter);
+        return step == 1 ? TextCharacters.Substring(text, positions, meter) : TextCharacters.Select(text, positions, meter);
     }
 
     /// <summary>The length beyond which more text cannot change the result.</summary>

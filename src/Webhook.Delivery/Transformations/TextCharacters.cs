@@ -5,8 +5,8 @@ namespace Webhook.Delivery.Transformations;
 
 /// <summary>The characters of a text, for slices, <c>length()</c> and <c>reverse()</c>, found in linear time.</summary>
 /// <remarks>
-/// Stored expressions rely on the library's definition. A grapheme that starts with a surrogate pair is one character, and loses
-/// everything after that pair, such as an emoji's skin tone. In any other grapheme, each UTF-16 code unit is a character.
+/// Stored expressions rely on the library's definition. A grapheme that starts with a surrogate pair is one character. In any
+/// other grapheme, each UTF-16 code unit is a character.
 /// </remarks>
 internal static class TextCharacters
 {
@@ -22,7 +22,48 @@ internal static class TextCharacters
         return Math.Min(runs.Characters, limit);
     }
 
-    /// <summary>Returns the characters at the given positions, which must exist.</summary>
+    /// <summary>
+    /// Returns the original text at consecutive positions, which must exist. Half a surrogate pair at either end is left out.
+    /// </summary>
+    public static string Substring(string text, SlicePositions positions, WorkMeter meter)
+    {
+        if (positions.Count == 0)
+        {
+            return "";
+        }
+
+        meter.Charge(positions.Count);
+        var first = (int)positions.First;
+        var stop = first + positions.Count;
+        int? start = null;
+        var runs = new RunReader(text, stop);
+        while (runs.MoveNext())
+        {
+            meter.Charge(runs.Cost);
+            if (start is null && first < runs.Characters)
+            {
+                start = runs.OffsetOf(first);
+            }
+        }
+
+        var selected = text.AsSpan(start!.Value..runs.OffsetOf(stop));
+        if (char.IsLowSurrogate(selected[0]))
+        {
+            selected = selected[1..];
+        }
+
+        if (!selected.IsEmpty && char.IsHighSurrogate(selected[^1]))
+        {
+            selected = selected[..^1];
+        }
+
+        return selected.ToString();
+    }
+
+    /// <summary>
+    /// Returns the characters at the given positions, which must exist. A character that starts with a surrogate pair loses
+    /// everything after that pair, such as an emoji's skin tone.
+    /// </summary>
     /// <exception cref="TransformationException">One of the characters is half of a surrogate pair.</exception>
     public static string Select(string text, SlicePositions positions, WorkMeter? meter = null)
     {
@@ -88,6 +129,9 @@ internal static class TextCharacters
             return true;
         }
 
+        /// <summary>The index in the text at which a character of this run, or the character after it, starts.</summary>
+        public readonly int OffsetOf(int position) => _isPair && position < Characters ? _start : _end - (Characters - position);
+
         /// <summary>Returns a character of this run, by its position in the text.</summary>
         public readonly Rune Get(int position)
         {
@@ -96,7 +140,7 @@ internal static class TextCharacters
                 return new Rune(text[_start], text[_start + 1]);
             }
 
-            return Rune.TryCreate(text[_end - (Characters - position)], out var character)
+            return Rune.TryCreate(text[OffsetOf(position)], out var character)
                 ? character
                 : throw new TransformationException("The expression cannot split an emoji in this event's text.");
         }

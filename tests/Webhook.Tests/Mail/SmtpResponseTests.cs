@@ -23,6 +23,7 @@ public sealed class SmtpResponseTests
     [Theory]
     [InlineData("554 5.7.1 <ann@example.com>: Relay access denied")]
     [InlineData("550 5.1.8 <webhooks@example.com>: Sender address rejected: Domain not found")]
+    [InlineData("550 5.1.2 Relay not allowed.")]
     [InlineData("550 5.1.0 Address rejected")]
     [InlineData("550 5.1.90 Daily recipient limit reached")]
     [InlineData("550 5.4.1 Recipient address rejected: Access denied.")]

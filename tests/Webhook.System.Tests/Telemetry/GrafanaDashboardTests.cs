@@ -52,6 +52,21 @@ public sealed class GrafanaDashboardTests
     }
 
     [Fact]
+    public async Task A_node_that_cannot_join_a_cluster_is_not_shown_as_working()
+    {
+        var absentSeed = new NodeSetup().ContactPoint;
+        using var node = new NodeProcess(new NodeSetup { OperatorKey = Key, SeedNodes = [absentSeed] });
+        await node.StartAsync(untilReady: false);
+        await using var prometheus = await PrometheusServer.StartAsync("groups: []", $"127.0.0.1:{node.Setup.HttpPort}", Key);
+
+        await Eventually.TrueAsync(
+            async () => await prometheus.QueryAsync("""min(webhook_health{check=~"journal|schema|delivery"})""") == 1,
+            "the node can use its database", seconds: 90);
+
+        Assert.Equal("red 0", await RenderAsync(prometheus, Tiles.Single(tile => (string?)tile["title"] == "Working nodes")));
+    }
+
+    [Fact]
     public void The_scrape_job_of_the_manual_has_the_interval_that_Grafana_assumes() =>
         Assert.Contains("scrape_interval: 15s", Repository.Read("docs", "monitoring.md"), StringComparison.Ordinal);
 

@@ -6,6 +6,7 @@ namespace Webhook.Cluster.Dashboard;
 public abstract class CancellableComponent : ComponentBase, IDisposable
 {
     private readonly CancellationTokenSource _disposal = new();
+    private CancellationTokenSource? _latestRequest;
 
     // Read the token now: a disposed source throws, and work that resumes after disposal would crash the whole page.
     protected CancellableComponent() => Disposed = _disposal.Token;
@@ -18,6 +19,25 @@ public abstract class CancellableComponent : ComponentBase, IDisposable
     {
         _disposal.Cancel();
         _disposal.Dispose();
+        _latestRequest?.Cancel();
+        _latestRequest?.Dispose();
+        _latestRequest = null;
         GC.SuppressFinalize(this);
+    }
+
+    /// <summary>
+    /// Starts a search, count or preview, and cancels the previous one. The token is also cancelled with <see cref="Disposed"/>.
+    /// </summary>
+    protected CancellationToken StartRequest()
+    {
+        if (Disposed.IsCancellationRequested)
+        {
+            return Disposed;
+        }
+
+        // A database driver may block while it cancels a query.
+        _ = _latestRequest?.CancelAsync();
+        _latestRequest = new CancellationTokenSource();
+        return _latestRequest.Token;
     }
 }

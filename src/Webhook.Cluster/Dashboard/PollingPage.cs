@@ -5,8 +5,6 @@ namespace Webhook.Cluster.Dashboard;
 /// <summary>A page that polls for its data. The previous data stays visible while a refresh is running or failing.</summary>
 public abstract class PollingPage : CancellableComponent
 {
-    private int _latestRefresh;
-
     /// <summary>Whether the latest refresh failed, so the data may be stale.</summary>
     protected bool Failed { get; private set; }
 
@@ -28,22 +26,22 @@ public abstract class PollingPage : CancellableComponent
     /// <summary>Reloads the data immediately.</summary>
     protected async Task RefreshAsync()
     {
-        var refresh = ++_latestRefresh;
+        var cancellation = StartRequest();
         try
         {
-            var apply = await ReadAsync(Disposed);
-            if (refresh == _latestRefresh)
+            var apply = await ReadAsync(cancellation);
+            if (!cancellation.IsCancellationRequested)
             {
                 apply();
                 Failed = false;
             }
         }
-        catch (Exception e) when (!Disposed.IsCancellationRequested)
+        catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
             Failed = true;
             Logs.CreateLogger(GetType()).LogWarning(e, "Failed to load a dashboard page; will retry");
         }
-        catch (Exception) when (Disposed.IsCancellationRequested)
+        catch (Exception) when (cancellation.IsCancellationRequested)
         {
             return;
         }

@@ -144,7 +144,7 @@ public sealed partial class SubscriptionsPage
         // Count in the background, so that a slow count does not delay the rows.
         if (_counting.IsCompleted)
         {
-            _counting = CountAsync(cancellation);
+            _counting = CountAsync(Disposed);
         }
 
         // Fetch one extra row to find out whether there is another page.

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Webhook.Cluster.Actors.Serialization;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
@@ -36,6 +37,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     private readonly ReplayIndex _replays = new(journal);
 
+    /// <summary>A subscription runs one search at a time, so that it cannot take all of <see cref="Searches"/>.</summary>
+    private readonly KeyedLock<string> _turns = new();
+
     /// <summary>How long one request may scan the journal.</summary>
     internal TimeSpan SearchTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
@@ -50,19 +54,23 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         string subscriptionId, GenerationStart start, EventFilter filter, long? before, int limit, CancellationToken cancellation)
     {
         var to = (before ?? long.MaxValue) - 1;
-        return await SearchAsync(() => FindDeliveredAsync(subscriptionId, start, filter, to, limit, cancellation), cancellation);
+        return await SearchAsync(
+            subscriptionId, () => FindDeliveredAsync(subscriptionId, start, filter, to, limit, cancellation), cancellation);
     }
 
     /// <summary>
     /// Returns the events that were delivered in a time range, or filtered in it and not replayed since, oldest first. An event's
-    /// payload is empty if it has expired.
+    /// payload is empty if it has expired. Deliveries for which <paramref name="hasPayload"/> is true are skipped, because
+    /// reading a replay's copy of the payload takes a query.
     /// </summary>
     public async IAsyncEnumerable<EventAccepted> ReplayableAsync(
-        string subscriptionId, GenerationStart start, ReplayRange range, [EnumeratorCancellation] CancellationToken cancellation)
+        string subscriptionId, GenerationStart start, ReplayRange range, Func<AttemptRecord, bool> hasPayload,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
         ReplayRecords? replayed = null;
         await foreach (var (record, e) in OutcomesAsync(
-            subscriptionId, start, range.Since, range.Until, (_, a) => !range.OnlyFiltered && range.Includes(a.EndedAt),
+            subscriptionId, start, range.Since, range.Until,
+            (_, attempt) => !range.OnlyFiltered && range.Includes(attempt.EndedAt) && !hasPayload(attempt),
             filtered => range.Includes(filtered.At), cancellation))
         {
             if (e.IsFiltered)
@@ -171,7 +179,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     internal Task<AttemptList> FailedAsync(
         string id, GenerationStart start, DateTimeOffset since, long? before, int limit, CancellationToken cancellation) =>
         SearchAsync(
-            () => new FailureScan(journal, id, start, SearchTimeout).ReadAsync(since, before, limit, cancellation), cancellation);
+            id, () => new FailureScan(journal, id, start, SearchTimeout).ReadAsync(since, before, limit, cancellation),
+            cancellation);
 
     /// <summary>Runs an <see cref="EarlierOutcomeScan"/>.</summary>
     internal Task<Dictionary<long, EventSummary>> FindEarlierOutcomesAsync(
@@ -183,7 +192,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         EventLookup.CreateAsync(journal, subscriptionId, start, SearchTimeout, cancellation);
 
     /// <summary>Runs <see cref="EventLookup.FindAsync"/>, within the node's limit on concurrent searches.</summary>
-    internal static async Task<Dictionary<string, EventLocation>> FindAsync(
+    internal async Task<Dictionary<string, EventLocation>> FindAsync(
         EventLookup lookup, IReadOnlyCollection<string> references, CancellationToken cancellation)
     {
         if (references.All(reference => EventReference.ParseNumber(reference) is not null))
@@ -191,15 +200,17 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             return await lookup.FindAsync(references, cancellation);
         }
 
-        return await SearchAsync(() => lookup.FindAsync(references, cancellation), cancellation);
+        return await SearchAsync(lookup.SubscriptionId, () => lookup.FindAsync(references, cancellation), cancellation);
     }
 
-    private static async Task<T> SearchAsync<T>(Func<Task<T>> search, CancellationToken cancellation)
+    internal async Task<T> SearchAsync<T>(string subscriptionId, Func<Task<T>> search, CancellationToken cancellation)
     {
+        using var turn = await _turns.AcquireAsync(subscriptionId, cancellation);
         await Searches.WaitAsync(cancellation);
         try
         {
-            return await search();
+            // SQLite reads synchronously. On a page's own thread, that would hold up the input that cancels the search.
+            return await Task.Run(search, cancellation);
         }
         finally
         {

@@ -45,6 +45,8 @@ internal sealed class EventLookup
         _numbers = new EventNumberSearch(journal, _scan, id, _all);
     }
 
+    public string SubscriptionId => _id;
+
     /// <summary>Whether the time limit left records unread. An event that was not found may then still exist.</summary>
     public bool StoppedEarly => _scan.StoppedEarly;
 

@@ -217,7 +217,7 @@ public sealed class EventSearch(
         return new StoredEvent(view, payload, trail, timeline, lookup.StoppedEarly, found);
 
         async Task<EventLocation?> FindAsync() =>
-            (await EventHistory.FindAsync(lookup, [reference], cancellation)).GetValueOrDefault(reference);
+            (await history.FindAsync(lookup, [reference], cancellation)).GetValueOrDefault(reference);
 
         async Task<CommandRejected> NotFoundAsync(string missing) =>
             await lookup.WasDroppedAsync(missing, cancellation) ? Dropped : NotFound();

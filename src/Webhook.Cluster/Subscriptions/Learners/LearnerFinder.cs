@@ -42,7 +42,7 @@ internal sealed class LearnerFinder(
 
         try
         {
-            return await SearchAsync(query, after ?? new ScanPosition("", 0), cancellation);
+            return await Task.Run(() => SearchAsync(query, after ?? new ScanPosition("", 0), cancellation), cancellation);
         }
         finally
         {

@@ -150,9 +150,11 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Time_range_contains_the_events_delivered_in_it()
     {
-        var all = await _history.ReplayableAsync("a", new(1), new(At, At.AddMinutes(1)), CancellationToken.None).Select(e => e.EventId).ToListAsync();
+        var all = await _history.ReplayableAsync("a", new(1), new(At, At.AddMinutes(1)), _ => false, default)
+            .Select(e => e.EventId).ToListAsync();
         Assert.Equal(["event-1", "event-2", "event-4", "event-6", "event-7", "event-9", "event-10"], all);
-        var first = await _history.ReplayableAsync("a", new(1), new(At, At.AddSeconds(2)), CancellationToken.None).Select(e => e.EventId).ToListAsync();
+        var first = await _history.ReplayableAsync("a", new(1), new(At, At.AddSeconds(2)), _ => false, default)
+            .Select(e => e.EventId).ToListAsync();
         Assert.Equal(["event-1"], first);
     }
 

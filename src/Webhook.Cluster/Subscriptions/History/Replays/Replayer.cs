@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Webhook.Cluster.Clustering;
+using Webhook.Delivery;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -24,6 +25,9 @@ public sealed class Replayer(
 
     /// <summary>Running time range replays, by subscription id.</summary>
     private readonly ConcurrentDictionary<string, ReplayProgress> _running = new(StringComparer.Ordinal);
+
+    /// <summary>A subscription runs one count at a time, however many of its pages are open.</summary>
+    private readonly KeyedLock<string> _countTurns = new();
 
     /// <summary>How long a request waits for a time range replay before the replay continues in the background.</summary>
     internal TimeSpan MaxWait { get; set; } = TimeSpan.FromSeconds(1);
@@ -61,7 +65,7 @@ public sealed class Replayer(
         }
 
         var lookup = await history.LookupAsync(id, start.Value, cancellation);
-        var located = await EventHistory.FindAsync(lookup, past, cancellation);
+        var located = await history.FindAsync(lookup, past, cancellation);
         if (lookup.StoppedEarly && located.Count < past.Count)
         {
             return EventLookup.Incomplete with { Field = "events" };
@@ -155,6 +159,12 @@ public sealed class Replayer(
 
     /// <summary>Dry run of <see cref="BetweenAsync"/>: counts up to <see cref="MaxCount"/> events.</summary>
     public async Task<Result<Replayed>> CountBetweenAsync(string id, ReplayRange range, CancellationToken cancellation)
+    {
+        using var turn = await _countTurns.AcquireAsync(id, cancellation);
+        return await Task.Run(() => CountAsync(id, range, cancellation), cancellation);
+    }
+
+    private async Task<Result<Replayed>> CountAsync(string id, ReplayRange range, CancellationToken cancellation)
     {
         var progress = new ReplayProgress();
         var selection = await SelectAsync(id, range, progress, cancellation);
@@ -270,7 +280,9 @@ public sealed class Replayer(
         Selection selection, GenerationStart start, ReplayProgress progress,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        await foreach (var e in history.ReplayableAsync(selection.Id, start, selection.Range, cancellation))
+        var events = history.ReplayableAsync(
+            selection.Id, start, selection.Range, attempt => selection.Contains(attempt.EventId, attempt.Number), cancellation);
+        await foreach (var e in events)
         {
             if (e.Payload.IsEmpty)
             {
@@ -332,9 +344,11 @@ public sealed class Replayer(
 
         // compat: 0.4
         /// <summary>
-        /// Returns false if the event has been selected or left out before. An old event gets its number when it is replayed.
+        /// Whether the event has been selected or left out before. An old event gets its number when it is replayed.
         /// </summary>
-        public bool TryAdd(string eventId, long number) => !_seen.Contains((eventId, 0)) && _seen.Add((eventId, number));
+        public bool Contains(string eventId, long number) => _seen.Contains((eventId, 0)) || _seen.Contains((eventId, number));
+
+        public bool TryAdd(string eventId, long number) => !Contains(eventId, number) && _seen.Add((eventId, number));
 
         public bool LeavesOut(string eventId, ReadOnlyMemory<byte> payload) =>
             Filter is not null && PayloadFilter.Evaluate(Filter, payload, eventId, Id).LeavesOut;

@@ -1,4 +1,4 @@
-namespace Webhook.Delivery.Transformations;
+namespace Webhook.Delivery;
 
 /// <summary>An asynchronous lock for each key, granted in order of arrival. An unused key takes no memory.</summary>
 internal sealed class KeyedLock<TKey>

@@ -11,14 +11,25 @@ namespace Webhook.Cluster.Subscriptions;
 internal sealed record FilterPreview(
     IReadOnlyList<RecentEvent> Sent, IReadOnlyList<RecentEvent> LeftOut, int Undecided, IReadOnlyList<string> Errors)
 {
+    public static readonly FilterPreview None = new([], [], 0, []);
+
     /// <summary>Applies <paramref name="expression"/>; an empty expression sends every event.</summary>
-    public static FilterPreview Apply(string id, string expression, IReadOnlyList<RecentEvent> events)
+    /// <remarks>Together, the events may cost as much as a transformation, so each takes a turn of its own.</remarks>
+    public static async Task<FilterPreview> ApplyAsync(
+        TransformationScheduler scheduler, string id, string expression, IReadOnlyList<RecentEvent> events,
+        CancellationToken cancellation)
     {
-        var results = events
-            .Select(e => (
-                Event: e,
-                Result: expression.Length == 0 ? new(true) : PayloadFilter.Evaluate(expression, e.Payload, e.EventId, id)))
-            .ToList();
+        var results = new List<(RecentEvent Event, FilterResult Result)>();
+        foreach (var e in events)
+        {
+            var result = expression.Length == 0
+                ? new FilterResult(true)
+                : await scheduler.RunAsync(
+                    id, EvaluationKind.Interactive, _ => PayloadFilter.Evaluate(expression, e.Payload, e.EventId, id),
+                    cancellation);
+            results.Add((e, result));
+        }
+
         var byOutcome = results.ToLookup(r => r.Result.LeavesOut, r => r.Event);
         return new FilterPreview(
             [.. byOutcome[false]], [.. byOutcome[true]], results.Count(r => r.Result is { Value: null, Error: null }),

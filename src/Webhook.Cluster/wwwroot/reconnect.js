@@ -2,9 +2,6 @@
 (() => {
   const notice = document.getElementById('components-reconnect-modal');
 
-  // An event contains its value twice, and a message of over 32 KB drops the connection again.
-  const isTooLarge = value => new Blob([JSON.stringify(value)]).size > 15_000;
-
   // What the user entered in each field, with the latest edit last.
   const edits = new Map();
   const valueOf = field => field.matches('[type=checkbox], [type=radio]') ? field.checked : field.value;
@@ -42,7 +39,7 @@
   const hide = () => {
     if (!notice.open) return;
     notice.close();
-    if ([...edits.values()].some(isTooLarge)) location.reload();
+    if ([...edits.values()].some(isTooLargeToSend)) location.reload();
     else resend();
   };
 

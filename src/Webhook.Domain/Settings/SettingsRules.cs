@@ -265,8 +265,11 @@ public static partial class SettingsRules
 
     private static CommandRejected? CheckExpression(string field, string? expression) =>
         expression?.Length > MaxTransformationLength
-            ? Invalid(field, $"The expression has {expression.Length} characters; the limit is {MaxTransformationLength}.")
+            ? Invalid(field, DescribeLongExpression($"{expression.Length}"))
             : null;
+
+    internal static string DescribeLongExpression(string length) =>
+        $"The expression has {length} characters; the limit is {MaxTransformationLength}.";
 
     internal static CommandRejected? CheckEmail(string? email) =>
         string.IsNullOrWhiteSpace(email) || EmailAddress.IsValid(email)

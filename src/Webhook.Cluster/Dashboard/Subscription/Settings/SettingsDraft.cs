@@ -18,6 +18,9 @@ public sealed record SettingsDraft(
     /// <summary>The OAuth fields; null if unedited.</summary>
     public OAuthDraft? OAuth { get; init; }
 
+    /// <summary>The settings that the form started from; null in a draft of version 0.16.0 or older.</summary>
+    public SettingsBaseline? Baseline { get; init; }
+
     public bool EditsClientCertificate { get; init; }
 
     public bool EditsTrustedCa { get; init; }
@@ -38,7 +41,11 @@ public sealed record SettingsDraft(
 /// <param name="Scope">The scope to request.</param>
 /// <param name="Audience">The audience to request.</param>
 public sealed record OAuthDraft(
-    bool IsUsed, string TokenUrl, string ClientId, HeaderDraft ClientSecret, string Scope, string Audience);
+    bool IsUsed, string TokenUrl, string ClientId, HeaderDraft ClientSecret, string Scope, string Audience)
+{
+    /// <summary>The values that the fields started from.</summary>
+    public OAuthView? Stored { get; init; }
+}
 
 /// <summary>Unsaved input for one secret. Its value is left out: it may be incomplete, and the field would hide that.</summary>
 /// <param name="Name">The header's name.</param>

@@ -6,6 +6,9 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <summary>The model of the settings dialog. Converts its input into a <see cref="SettingsChange"/>.</summary>
 internal sealed class SettingsForm(SubscriptionView view)
 {
+    /// <summary>The settings against which a field counts as edited.</summary>
+    public SubscriptionView Stored { get; private set; } = view;
+
     public string CallbackUrl { get; set; } = view.CallbackUrl;
 
     public SecretInput Authorization { get; private set; } = new("Authorization", view.AuthorizationSet);
@@ -30,7 +33,7 @@ internal sealed class SettingsForm(SubscriptionView view)
     /// <summary>A change that contains only the edited fields.</summary>
     public SettingsChange Change => SettingsChange.None with
     {
-        CallbackUrl = IfEdited(CallbackUrl, view.CallbackUrl),
+        CallbackUrl = IfEdited(CallbackUrl, Stored.CallbackUrl),
         // OAuth and a static Authorization header are mutually exclusive.
         Authorization = OAuth.IsUsed ? default : Authorization.Change,
         OAuth = OAuth.Change,
@@ -40,9 +43,9 @@ internal sealed class SettingsForm(SubscriptionView view)
         Headers = Headers.Where(header => header.Change.IsGiven).ToList() is { Count: > 0 } edited
             ? edited.Aggregate(HeaderCollection.None, (headers, header) => headers.With(header.Name.Trim(), header.Change.Value))
             : default(Optional<HeaderCollection>),
-        Transformation = IfEdited(Transformation, view.Transformation),
-        ContactEmail = IfEdited(ContactEmail, view.ContactEmail),
-        MaxInFlight = ParsedMaxInFlight == view.MaxInFlight ? default : new Optional<int?>(true, ParsedMaxInFlight),
+        Transformation = IfEdited(Transformation, Stored.Transformation),
+        ContactEmail = IfEdited(ContactEmail, Stored.ContactEmail),
+        MaxInFlight = ParsedMaxInFlight == Stored.MaxInFlight ? default : new Optional<int?>(true, ParsedMaxInFlight),
     };
 
     /// <summary>A warning about a likely mistake in the URL, or null.</summary>
@@ -60,12 +63,12 @@ internal sealed class SettingsForm(SubscriptionView view)
     /// <summary>The current input as a draft.</summary>
     public SettingsDraft Draft =>
         new(
-            IfEdited(CallbackUrl, view.CallbackUrl).Value,
+            IfEdited(CallbackUrl, Stored.CallbackUrl).Value,
             Authorization.Draft,
             [.. Headers.Select(header => header.Draft)],
-            IfEdited(Transformation, view.Transformation).Value,
-            IfEdited(ContactEmail, view.ContactEmail).Value,
-            ParsedMaxInFlight == view.MaxInFlight ? null : MaxInFlight)
+            IfEdited(Transformation, Stored.Transformation).Value,
+            IfEdited(ContactEmail, Stored.ContactEmail).Value,
+            ParsedMaxInFlight == Stored.MaxInFlight ? null : MaxInFlight)
         {
             OAuth = OAuth.Change.IsGiven || OAuth.ClientSecret.IsUndecided ? OAuth.Draft : null,
             EditsClientCertificate = ClientCertificate.IsEdited,
@@ -77,7 +80,7 @@ internal sealed class SettingsForm(SubscriptionView view)
     {
         if (ClientCertificate.NeedsPassword)
         {
-            ClientCertificate.Read(hasStoredKey: view.ClientCertificate is not null);
+            ClientCertificate.Read(hasStoredKey: Stored.ClientCertificate is not null);
         }
 
         if (TrustedCa.NeedsPassword)
@@ -93,7 +96,7 @@ internal sealed class SettingsForm(SubscriptionView view)
         Transformation = draft.Transformation ?? Transformation;
         ContactEmail = draft.ContactEmail ?? ContactEmail;
         MaxInFlight = draft.MaxInFlight ?? MaxInFlight;
-        OAuth = draft.OAuth is null ? OAuth : new OAuthForm(view.OAuth, draft.OAuth);
+        OAuth = draft.OAuth is null ? OAuth : new OAuthForm(Stored.OAuth, draft.OAuth);
         Headers.Clear();
         Headers.AddRange(draft.Headers.Select(SecretInput.From));
         ClientCertificate.IsOmitted = draft.EditsClientCertificate;
@@ -109,11 +112,51 @@ internal sealed class SettingsForm(SubscriptionView view)
         }
     }
 
+    /// <summary>Shows the current value of each field that the user has not edited, and keeps all input.</summary>
+    public void Rebase(SubscriptionView current)
+    {
+        CallbackUrl = Merge(CallbackUrl, Stored.CallbackUrl, current.CallbackUrl);
+        Transformation = Merge(Transformation, Stored.Transformation, current.Transformation);
+        ContactEmail = Merge(ContactEmail, Stored.ContactEmail, current.ContactEmail);
+        MaxInFlight = Merge(MaxInFlight, $"{Stored.MaxInFlight}", $"{current.MaxInFlight}");
+        RebaseCredentials(current);
+        RebaseHeaders(current.HeadersSet ?? []);
+        Stored = current;
+    }
+
+    internal static string Merge(string typed, string? stored, string? current) =>
+        IfEdited(typed, stored).IsGiven ? typed : current ?? "";
+
     internal static Optional<string> IfEdited(string typed, string? stored) =>
         InvisibleCharacters.Trim(typed) == (stored ?? "") ? default(Optional<string>) : typed;
 
     private static CommandRejected? Invalid(string field, string? problem) =>
         problem is null ? null : new CommandRejected(CommandError.Invalid, field, problem);
+
+    private void RebaseCredentials(SubscriptionView current)
+    {
+        var isEdited = Change.Authorization.IsGiven || OAuth.Change.IsGiven;
+        OAuth = isEdited ? new OAuthForm(current.OAuth, OAuth.Draft) { ClientSecret = OAuth.ClientSecret } : new(current.OAuth);
+        OAuth.ClientSecret.SetStored(current.OAuth is not null);
+        Authorization.SetStored(current.AuthorizationSet);
+    }
+
+    private void RebaseHeaders(IReadOnlyList<string> names)
+    {
+        var unlisted = names.ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (var header in Headers.ToList())
+        {
+            var isStored = unlisted.Remove(header.Name.Trim());
+            if (header.IsSet && !isStored && header.Change.Value is null)
+            {
+                Headers.Remove(header);
+            }
+
+            header.SetStored(isStored);
+        }
+
+        Headers.AddRange(names.Where(unlisted.Contains).Select(name => new SecretInput(name, isSet: true)));
+    }
 
     private string? FindHeaderProblem()
     {
@@ -139,9 +182,17 @@ internal sealed class SettingsForm(SubscriptionView view)
 internal sealed class OAuthForm(OAuthView? stored)
 {
     public OAuthForm(OAuthView? stored, OAuthDraft draft)
-        : this(stored) =>
-        (IsUsed, TokenUrl, ClientId, ClientSecret, Scope, Audience) = (
-            draft.IsUsed, draft.TokenUrl, draft.ClientId, SecretInput.From(draft.ClientSecret), draft.Scope, draft.Audience);
+        : this(stored)
+    {
+        // If OAuth has been removed since, the fields keep their text.
+        var current = stored ?? draft.Stored;
+        IsUsed = draft.IsUsed;
+        TokenUrl = SettingsForm.Merge(draft.TokenUrl, draft.Stored?.TokenUrl, current?.TokenUrl);
+        ClientId = SettingsForm.Merge(draft.ClientId, draft.Stored?.ClientId, current?.ClientId);
+        ClientSecret = SecretInput.From(draft.ClientSecret);
+        Scope = SettingsForm.Merge(draft.Scope, draft.Stored?.Scope, current?.Scope);
+        Audience = SettingsForm.Merge(draft.Audience, draft.Stored?.Audience, current?.Audience);
+    }
 
     /// <summary>Whether OAuth is used instead of a static Authorization header.</summary>
     public bool IsUsed { get; set; } = stored is not null;
@@ -150,7 +201,7 @@ internal sealed class OAuthForm(OAuthView? stored)
 
     public string ClientId { get; set; } = stored?.ClientId ?? "";
 
-    public SecretInput ClientSecret { get; private set; } = new(SecretInput.ClientSecret, stored is not null);
+    public SecretInput ClientSecret { get; init; } = new(SecretInput.ClientSecret, stored is not null);
 
     public string Scope { get; set; } = stored?.Scope ?? "";
 
@@ -175,7 +226,7 @@ internal sealed class OAuthForm(OAuthView? stored)
         }
     }
 
-    public OAuthDraft Draft => new(IsUsed, TokenUrl, ClientId, ClientSecret.Draft, Scope, Audience);
+    public OAuthDraft Draft => new(IsUsed, TokenUrl, ClientId, ClientSecret.Draft, Scope, Audience) { Stored = stored };
 }
 
 /// <summary>The model of a write-only secret, which can be kept, replaced or removed.</summary>
@@ -189,7 +240,7 @@ public sealed class SecretInput(string name, bool isSet)
     public string Name { get; set; } = name;
 
     /// <summary>Whether a value is stored.</summary>
-    public bool IsSet => isSet;
+    public bool IsSet { get; private set; } = isSet;
 
     /// <summary>Whether the stored value is marked for removal.</summary>
     public bool IsRemoved { get; set; }
@@ -242,6 +293,13 @@ public sealed class SecretInput(string name, bool isSet)
                 },
                 DateTimeOffset.UtcNow);
         }
+    }
+
+    /// <summary>Records that another user has set or removed the stored value.</summary>
+    public void SetStored(bool isStored)
+    {
+        IsSet = isStored;
+        IsRemoved &= isStored;
     }
 
     public static SecretInput From(HeaderDraft draft)

@@ -1,0 +1,110 @@
+using System.Security.Cryptography;
+using System.Text;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Cluster.Dashboard.Subscription;
+
+/// <summary>The visible settings that a form started from. A replaced secret is not visible, and so goes undetected.</summary>
+/// <param name="Hashes">A hash for each setting that had a value. The values themselves would not fit into a draft.</param>
+public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes)
+{
+    private const int HashBytes = 8;
+
+    internal static SettingsBaseline From(SubscriptionView view) => new(
+        List(view, SettingsChange.None)
+            .Where(setting => setting.Value is not null)
+            .ToDictionary(setting => setting.Key, setting => Hash(setting.Value)!, StringComparer.Ordinal));
+
+    /// <summary>
+    /// Lists the settings that have changed since, if <paramref name="change"/> would replace them or send a credential there.
+    /// </summary>
+    internal List<SettingConflict> FindConflicts(SubscriptionView current, SettingsChange change) =>
+    [
+        .. List(current, SettingsRules.Trim(change))
+            .Where(setting => setting.IsReplaced || setting.GetsCredential)
+            .Where(setting => Hash(setting.Value) != Hashes.GetValueOrDefault(setting.Key))
+            .Select(setting => new SettingConflict(setting.Label, setting.Shown ?? setting.Value, setting.IsReplaced)),
+    ];
+
+    private static List<Setting> List(SubscriptionView view, SettingsChange change)
+    {
+        var oauth = change.OAuth.Value;
+        var setsAuthorization = change.Authorization.Value is not null;
+        var removesOAuth = setsAuthorization || (change.OAuth.IsGiven && oauth is null);
+
+        // These credentials go to the token URL. The certificate and the resulting token also go to the callback URL.
+        var authenticatesClient = oauth?.ClientSecret.Value is not null || change.ClientCertificate.Value is not null;
+        var setsHeader = change.Headers.Value?.Any(header => header.Value is not null) == true;
+        var headerNames = (view.HeadersSet ?? []).Union(change.Headers.Value?.Names ?? [], StringComparer.OrdinalIgnoreCase);
+        var trustedCa = view.TrustedCa is null ? null : string.Concat(view.TrustedCa.Select(ca => ca.Pem));
+        return
+        [
+            Text("Callback URL", view.CallbackUrl, change.CallbackUrl) with
+            {
+                GetsCredential = setsAuthorization || setsHeader || authenticatesClient,
+            },
+            Secret("Authorization header", view.AuthorizationSet, oauth is null ? change.Authorization : Removal<Secret>()),
+            OAuthText("Token URL", view.OAuth?.TokenUrl, oauth?.TokenUrl) with { GetsCredential = authenticatesClient },
+            OAuthText("Client ID", view.OAuth?.ClientId, oauth?.ClientId),
+            OAuthText("Scope", view.OAuth?.Scope, oauth?.Scope),
+            OAuthText("Audience", view.OAuth?.Audience, oauth?.Audience),
+            .. headerNames.Select(Header),
+            Text("Client certificate", view.ClientCertificate?.Pem, change.ClientCertificate) with
+            {
+                Shown = view.ClientCertificate?.Subject,
+            },
+            Text("Trusted CA", trustedCa, change.TrustedCa) with
+            {
+                Shown = view.TrustedCa is null ? null : string.Join("; ", view.TrustedCa.Select(ca => ca.Subject)),
+            },
+            Text("Transformation", view.Transformation, change.Transformation),
+            Text("Filter", view.Filter, change.Filter) with { Shown = FilterForm.Parse(view.Filter).Summary },
+            Text("Contact email", view.ContactEmail, change.ContactEmail),
+            new(
+                "Max concurrent requests", $"{view.MaxInFlight}",
+                IsReplaced: change.MaxInFlight.IsGiven && change.MaxInFlight.Value != view.MaxInFlight),
+        ];
+
+        Setting OAuthText(string label, string? value, Optional<string>? edit) =>
+            Text(label, value, removesOAuth ? Removal<string>() : edit.GetValueOrDefault());
+
+        Setting Header(string name)
+        {
+            var isSet = view.HeadersSet?.Contains(name, StringComparer.OrdinalIgnoreCase) == true;
+            var headers = change.Headers.Value ?? HeaderCollection.None;
+            return Secret($"{name} header", isSet, new Optional<Secret>(headers.Contains(name), headers[name]));
+        }
+    }
+
+    private static Setting Text(string label, string? value, Optional<string> edit) =>
+        new(label, value, IsReplaced: edit.IsGiven && (edit.Value ?? "") != (value ?? ""));
+
+    private static Setting Secret(string label, bool isSet, Optional<Secret> edit) =>
+        new(label, isSet ? "Set" : null, IsReplaced: edit.IsGiven && (isSet || edit.Value is not null));
+
+    private static Optional<T> Removal<T>()
+        where T : class => new(true, null);
+
+    private static string? Hash(string? value) =>
+        value is null ? null : Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(value)), 0, HashBytes);
+
+    /// <summary>A setting's stored value, and what a change would do to it.</summary>
+    private sealed record Setting(string Label, string? Value, bool IsReplaced)
+    {
+        /// <summary>Header names are not case-sensitive.</summary>
+        public string Key => Label.ToUpperInvariant();
+
+        /// <summary>A more readable form of the value.</summary>
+        public string? Shown { get; init; }
+
+        /// <summary>Whether this is a URL that would receive a credential of the change.</summary>
+        public bool GetsCredential { get; init; }
+    }
+}
+
+/// <summary>A setting that another user has changed while a form was open.</summary>
+/// <param name="Label">The setting's label in the form.</param>
+/// <param name="Value">The current value; null if the setting was removed.</param>
+/// <param name="IsReplaced">Whether the save would replace the value. Otherwise it would send a credential to this URL.</param>
+public sealed record SettingConflict(string Label, string? Value, bool IsReplaced);

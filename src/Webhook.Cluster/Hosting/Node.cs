@@ -27,6 +27,7 @@ public static partial class Node
         {
             await using var node = Create(args, services => services.AddSingleton(console), isOwnProcess: true, argumentsOnly);
             console.OnRecovered(lines => LogDropped(node.Logger, lines));
+            LogVersions(node.Logger);
             // Shut down gracefully when the terminal closes. Under nohup, SIGHUP is ignored and the runtime keeps it ignored.
             using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
             {
@@ -193,6 +194,11 @@ public static partial class Node
     /// <summary>Whether a background service has thrown, which makes the host stop.</summary>
     private static bool HasCrashedService(WebApplication node) =>
         node.Services.GetServices<IHostedService>().Any(service => service is BackgroundService { ExecuteTask.IsFaulted: true });
+
+    /// <summary>An archive contains its own runtime, which the machine's package manager neither lists nor patches.</summary>
+    internal static void LogVersions(ILogger log) => log.LogInformation(
+        "Starting version {Version} on .NET {Runtime}", typeof(Node).Assembly.GetName().Version!.ToString(3),
+        Environment.Version.ToString());
 
     private static void LogReady(WebApplication node)
     {

@@ -131,6 +131,7 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(customer, endpoint.Url);
         using var relay = new RelayProcess(url, new NodeSetup { HttpPort = shared.Node.Http.BaseAddress!.Port }, listens: false);
+        await relay.UntilLoggedAsync($".NET {Environment.Version}");
         await relay.UntilLoggedAsync("Relay is ready");
 
         await database.ExecuteAsync(Guide.CodeIn("sql").Single().Replace("customer-1", customer, StringComparison.Ordinal));

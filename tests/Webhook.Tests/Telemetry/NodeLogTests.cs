@@ -14,7 +14,7 @@ public sealed partial class NodeLogTests
 {
     [Fact]
     [SystemTest]
-    public async Task Startup_logs_the_dashboard_URL_and_neither_a_disconnecting_sender_nor_SIGHUP_logs_an_error()
+    public async Task Startup_logs_the_runtime_and_dashboard_URL_and_neither_a_disconnecting_sender_nor_SIGHUP_logs_an_error()
     {
         Linux.RequireOnWindows("SIGHUP");
         using var node = new NodeProcess(new NodeSetup
@@ -25,6 +25,7 @@ public sealed partial class NodeLogTests
         });
         await node.StartAsync();
         await Eventually.TrueAsync(() => node.Output.Contains($"Node is ready. Dashboard: {node.Setup.Url}", StringComparison.Ordinal), () => $"it names its dashboard; {node.Output}");
+        Assert.Contains($".NET {Environment.Version}", node.Output, StringComparison.Ordinal);
 
         await using (var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [node.ContactPoint] }))
         {

@@ -20,6 +20,7 @@ internal static class RelayHost
         var console = NonBlockingConsole.Install();
         await using var host = Create(settings);
         console.OnRecovered(lines => Node.LogDropped(host.Logger, lines));
+        Node.LogVersions(host.Logger);
         using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
         {
             signal.Cancel = true;

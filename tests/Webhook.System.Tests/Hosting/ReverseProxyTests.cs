@@ -37,6 +37,22 @@ public sealed partial class ReverseProxyTests
         Assert.Equal(HttpStatusCode.OK, negotiation.StatusCode);
     }
 
+    [Theory]
+    [InlineData("/sign-in", HttpStatusCode.OK)]
+    [InlineData("/v1/subscriptions", HttpStatusCode.Unauthorized)]
+    public async Task Only_the_proxy_sends_HSTS_and_also_with_an_error(string path, HttpStatusCode status)
+    {
+        var line = Regex.Match(Repository.Read("docs", "reverse-proxy.md"), "add_header .+;").Value;
+        await using var node = await StartAsync("127.0.0.0/8");
+        await using var proxy = await ProxyAsync(node, location => $"{line}\n{location}");
+        using var browser = Browser(proxy);
+
+        using var response = await browser.GetAsync(new Uri(path, UriKind.Relative));
+
+        Assert.Equal(status, response.StatusCode);
+        Assert.Equal(["max-age=31536000"], response.Headers.GetValues("Strict-Transport-Security"));
+    }
+
     [Fact]
     public async Task Pages_and_ten_portal_links_work_under_a_path_prefix()
     {

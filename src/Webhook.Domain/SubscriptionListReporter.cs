@@ -65,7 +65,7 @@ internal sealed class SubscriptionListReporter(
     /// <param name="now">The current time.</param>
     /// <param name="isSending">
     /// Whether an event is being delivered or recorded. A count that is off by one is then tolerated, since most deliveries
-    /// finish quickly.
+    /// finish quickly. If the node cannot send, as without file handles, the count stays off until it can.
     /// </param>
     /// <param name="always">Whether to write the row even if it is unchanged.</param>
     public void Report(SubscriptionState durable, DateTimeOffset now, bool isSending = false, bool always = false)

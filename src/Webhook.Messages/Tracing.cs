@@ -14,6 +14,10 @@ public static class Tracing
     /// <summary>The activity tag with the event's id.</summary>
     public const string EventTag = "webhook.event.id";
 
+    /// <summary>
+    /// Not every rejection has a span: there is none for an event that a sender or relay rejects before sending it, or for a
+    /// malformed entry in an HTTP batch.
+    /// </summary>
     private const string RejectionTag = "webhook.rejection.reason";
 
     /// <summary>The activity source for all spans.</summary>

@@ -11,6 +11,7 @@ namespace Webhook.Persistence.Sqlite;
 /// <param name="log">Gets a warning when the file has grown too large.</param>
 /// <param name="maxMebibytes">
 /// The largest file to vacuum. A vacuum writes three times the file's size, which can take ten seconds at the default limit.
+/// HTTP senders are then asked to retry. If writes time out, their subscriptions restart, which loses no events.
 /// </param>
 internal sealed class SqliteWipe(SqliteWriteQueue writes, Func<ILogger> log, long maxMebibytes = 256)
 {

@@ -42,6 +42,19 @@ public class PayloadFilterTests
     public void Numbers_compare_by_value(string expression) =>
         Assert.True(PayloadFilter.Evaluate(expression, SampleLesson.Payload).Value);
 
+    [Theory]
+    [InlineData(19_000, FilterOutcome.LeftOut)]
+    [InlineData(21_000, FilterOutcome.Failed)]
+    public void A_text_function_exhausts_the_budget_on_a_field_of_about_20_KB(int length, FilterOutcome outcome)
+    {
+        var payload = System.Text.Encoding.UTF8.GetBytes($$"""{"notes":"{{new string('a', length)}}"}""");
+        Assert.Equal(outcome, PayloadFilter.Evaluate("lower(notes) == 'x'", payload).Outcome);
+    }
+
+    [Fact]
+    public void The_object_wildcard_keeps_nulls() =>
+        Assert.True(PayloadFilter.Evaluate("length(*) == `2`", """{"a":null,"b":1}"""u8.ToArray()).Value);
+
     [Fact]
     public void An_unscored_lesson_is_neither_passed_nor_failed() =>
         Assert.Equal(default, PayloadFilter.Evaluate("score_percent >= lesson.retake_score", SampleLesson.Shortest));

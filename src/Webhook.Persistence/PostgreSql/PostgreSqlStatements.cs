@@ -116,11 +116,12 @@ public sealed class PostgreSqlStatements(Database database, ConnectionSlots slot
     {
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         linked.CancelAfter(timeout);
+        var ticket = slots.TakeTicket();
         try
         {
             while (true)
             {
-                await slots.WaitAsync(linked.Token);
+                await slots.WaitAsync(ticket, linked.Token);
                 try
                 {
                     return await database.OpenPostgreSqlAsync(linked.Token);

@@ -4,6 +4,7 @@ using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 using Webhook.Persistence.PostgreSql;
+using Webhook.Tests.Messages;
 
 namespace Webhook.Tests.Persistence;
 
@@ -78,6 +79,27 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
                 await journal.InsertAsync([new SerializedRecord($"subscription-{writer}", number, 1, [1], "m", 1, "writer")]);
             }
         }));
+    }
+
+    [Fact]
+    public async Task A_write_whose_login_is_refused_keeps_its_place_ahead_of_later_writes()
+    {
+        await ExecuteAsync($"ALTER ROLE {_role} CONNECTION LIMIT 0");
+        using var relay = new TcpRelay(_own.Port);
+        _own.Port = relay.Port;
+        var database = Database.Open(DatabaseProvider.PostgreSql, $"{_own};SSL Mode=Disable;Command Timeout=60");
+        var slots = new ConnectionSlots(2);
+        // One slot stays busy, so the writes compete for the slot that is closed and reopened.
+        await slots.WaitAsync(slots.TakeTicket(), CancellationToken.None);
+
+        var refused = new PostgreSqlStatements(database, slots).ExecuteAsync(() => [new("SELECT 1")]);
+        var later = slots.WaitAsync(slots.TakeTicket(), CancellationToken.None);
+        await Eventually.TrueAsync(() => relay.Accepted > 1 || later.IsCompleted, "the slot has reopened");
+
+        Assert.False(later.IsCompleted);
+        await ExecuteAsync($"ALTER ROLE {_role} CONNECTION LIMIT 1");
+        await refused;
+        await Eventually.TrueAsync(() => later.IsCompleted, "the later write gets the slot");
     }
 
     /// <summary>PostgreSQL counts logins in progress, so it can also refuse every login of a cold pool.</summary>

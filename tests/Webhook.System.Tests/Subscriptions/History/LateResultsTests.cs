@@ -48,6 +48,28 @@ public sealed class LateResultsTests
     }
 
     [Fact]
+    public async Task Acceptance_dates_find_a_late_result_whose_acceptance_record_has_expired()
+    {
+        using var folder = new TempFolder();
+        var database = folder.OpenDatabase();
+        await SchemaCreationService.CreateAsync(database, CancellationToken.None);
+        using var journal = new SimulatedJournal(database, "a");
+        journal.Deliver(journal.Accept(1));
+        var late = journal.Accept(1)[0];
+        journal.Now += TimeSpan.FromDays(4);
+        journal.Deliver(late);
+        await journal.SweepAsync();
+        var reader = new JournalReader(database);
+        Assert.Empty(await reader.RowsAsync("a", [late.PayloadRecord]));
+        var day = new EventFilter(EventFilter.Delivered, Until: SimulatedJournal.Start.AddDays(1)) { By = EventTime.Accepted };
+
+        var page = await new EventHistory(reader)
+            .DeliveredAsync("a", SubscriptionViews.StartOf(journal.State), day, null, 10, CancellationToken.None);
+
+        Assert.Equal([late.EventId], page.Events.Select(e => e.EventId));
+    }
+
+    [Fact]
     public async Task Acceptance_dates_skip_later_days_but_find_their_late_and_replayed_results()
     {
         using var folder = new TempFolder();

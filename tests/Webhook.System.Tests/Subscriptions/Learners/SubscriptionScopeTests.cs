@@ -78,6 +78,20 @@ public sealed class SubscriptionScopeTests(OwnNode own) : IClassFixture<OwnNode>
             Lines(await _node.OkAsync(HttpMethod.Post, Erasures, """{"id":"ben","dry_run":true}""")));
     }
 
+    [Fact]
+    public async Task A_cursor_at_the_end_of_the_named_subscription_does_not_start_the_search_again()
+    {
+        await SendAsync("eli", "eli-1");
+        var request = new { id = "eli", subscription = "eli-1", dry_run = true, after = default(string) };
+        Assert.NotEmpty(Lines(await _node.OkAsync(HttpMethod.Post, Erasures, JsonSerializer.Serialize(request))));
+
+        var rest = await _node.OkAsync(
+            HttpMethod.Post, Erasures, JsonSerializer.Serialize(request with { after = "eli-1:0:only" }));
+
+        Assert.Empty(Lines(rest));
+        Assert.Null(rest.GetProperty("next").GetString());
+    }
+
     [Theory]
     [InlineData("\"\"", null, HttpStatusCode.UnprocessableEntity, "subscription")]
     [InlineData("\" \"", null, HttpStatusCode.UnprocessableEntity, "subscription")]

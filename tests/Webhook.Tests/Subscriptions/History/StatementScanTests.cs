@@ -136,6 +136,25 @@ public sealed class StatementScanTests : IAsyncLifetime, IDisposable
         Assert.Equal(["43 delivered"], await ReadAsync(45, 46));
     }
 
+    [Fact]
+    public async Task Replays_of_filtered_events_are_looked_up_once_and_not_for_each_record()
+    {
+        const int Events = 200;
+        var queries = 0;
+        var counted = Database.Open(
+            DatabaseProvider.Sqlite, $"Data Source={_folder.File}", () => Interlocked.Increment(ref queries));
+        using var journal = new SimulatedJournal(counted, "filtered");
+        for (var number = 1; number <= Events; number++)
+        {
+            journal.Write(new EventAccepted($"e{number}", journal.Now, "{}"u8.ToArray()) { Number = number, IsFiltered = true });
+        }
+
+        var lines = await journal.ReadStatementAsync(Day(0), Day(1));
+
+        Assert.Equal(Events, lines.Count);
+        Assert.InRange(queries, 1, Events);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -148,6 +148,43 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
             .Select(e => $"{e.GetProperty("subscription")} {e.GetProperty("event_id")} {e.GetProperty("state")}").Order(StringComparer.Ordinal);
     }
 
+    [Fact]
+    public async Task A_search_that_finds_nothing_still_stops_at_its_time_limit()
+    {
+        var node = shared.Node;
+        await node.CreateAsync("unsearched-1", "http://127.0.0.1:9/hook");
+        await node.CreateAsync("unsearched-2", "http://127.0.0.1:9/hook");
+        // Each subscription has one record, so these two fill the window.
+        var journal = ActivatorUtilities.CreateInstance<LearnerJournal>(node.Services, 2);
+        var scan = ActivatorUtilities.CreateInstance<LearnerScan>(node.Services, journal);
+        var finder = ActivatorUtilities.CreateInstance<LearnerFinder>(node.Services, scan, TimeSpan.Zero);
+        var query = new LearnerQuery(new LearnerKey("nobody@example.com", null));
+
+        var page = await finder.FindAsync(query, new ScanPosition("unsearched", 0), CancellationToken.None);
+
+        Assert.Equal((1, "unsearched-1:0"), (page.Value!.Subscriptions, page.Value.Next));
+    }
+
+    [Fact]
+    public async Task A_rejection_is_listed_although_an_earlier_event_with_its_id_was_accepted()
+    {
+        const string id = "accepted-then-rejected";
+        const string path = $"/v1/subscriptions/{id}";
+        var node = shared.Node;
+        await node.CreateAsync(id, "http://127.0.0.1:9/hook");
+        await node.OkAsync(HttpMethod.Post, $"{path}/pause");
+        await node.SendAsync(id, "event-1");
+        await node.CallAsync(HttpMethod.Post, $"{path}/events", """{"user":{"id":"1","name":"Ann"}}""", "event-1");
+        await Eventually.TrueAsync(
+            async () => (await node.GetAsync($"{path}/rejections")).GetProperty("rejections").GetArrayLength() > 0,
+            "the rejection is stored");
+
+        var found = await node.OkAsync(HttpMethod.Post, Search, JsonSerializer.Serialize(new { id = "1", subscription = id }));
+
+        var states = found.GetProperty("events").EnumerateArray().Select(e => e.GetProperty("state").GetString()!);
+        Assert.Equal(["rejected", "undelivered"], states.Order(StringComparer.Ordinal));
+    }
+
     [Theory]
     [InlineData("{}", "email")]
     [InlineData("""{"email":"ann@example.com","id":"1"}""", "email")]

@@ -15,7 +15,6 @@ using Webhook.Tests.Subscriptions.History;
 
 namespace Webhook.Tests.Subscriptions.Learners;
 
-[Trait("Category", "Gate")]
 public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, IClassFixture<SharedPostgres>
 {
     private readonly TempFolder _folder = new();
@@ -23,6 +22,7 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_deletion_that_outlasts_the_call_is_awaited_with_the_cursor()
     {
         var database = await postgres.NewDatabaseAsync();
@@ -70,6 +70,7 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
     [InlineData("zoë@bücher.example", "ZOË@BÜCHER.example", null)]
     [InlineData("学生", null, "学生")]
     [InlineData(" a\"b/c ", null, "a\"b/c")]
+    [Trait("Category", "Gate")]
     public void The_byte_filter_keeps_a_learner_whose_stored_spelling_differs(string stored, string? email, string? id)
     {
         var payload = JsonSerializer.SerializeToUtf8Bytes(new { user = new { id = stored, email = stored } });
@@ -80,6 +81,7 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task The_byte_filter_keeps_the_encoded_payload_of_a_late_delivery()
     {
         var database = _folder.OpenDatabase();

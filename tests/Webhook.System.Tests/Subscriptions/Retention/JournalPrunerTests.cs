@@ -1,8 +1,11 @@
 using LinqToDB.Data;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
 using Webhook.Persistence;
 using Webhook.Tests.Subscriptions.History;
 
@@ -63,6 +66,29 @@ public sealed class JournalPrunerTests : IDisposable
 
         await using var connection = database.Connect();
         Assert.Equal(Held, await connection.ExecuteAsync<int>("SELECT COUNT(*) FROM journal WHERE manifest = 'ea4'"));
+    }
+
+    [Fact]
+    public async Task Sweeps_keep_their_own_summaries_even_in_the_place_of_the_latest_record()
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        using var journal = new SimulatedJournal(database, "a");
+        journal.Deliver(journal.Accept(1));
+        // More than a week later, so this record gets a summary of its own.
+        journal.Now += TimeSpan.FromDays(10);
+        journal.Write(new EventAccepted("e2", journal.Now, "{}"u8.ToArray()) { Number = 2, IsFiltered = true });
+
+        foreach (var day in new[] { 14, 15, 89 })
+        {
+            journal.Now = SimulatedJournal.Start.AddDays(day);
+            await journal.SweepAsync();
+
+            var rows = await new JournalReader(database).ReadAsync(new("a", 1, long.MaxValue)).ToListAsync();
+            Assert.Equal([1, journal.State.LastRecord], rows.Select(row => row.SequenceNumber));
+            Assert.All(rows, row => Assert.Contains(row.Manifest, JournalRecords.Summaries));
+            var statement = await journal.ReadStatementAsync(SimulatedJournal.Start, journal.Now);
+            Assert.Equal(["e1 delivered", "e2 filtered"], statement.Select(line => $"{line.Event.EventId} {line.State}"));
+        }
     }
 
     /// <summary>Deletes <see cref="Expired"/> records of a subscription, and counts the statements.</summary>

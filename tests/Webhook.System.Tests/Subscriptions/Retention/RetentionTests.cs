@@ -197,7 +197,6 @@ public sealed class RetentionTests : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Erasure_finds_an_old_queued_event_regardless_of_how_many_events_followed_it()
     {
         await using var node = await StartAsync(DatabaseProvider.Sqlite);

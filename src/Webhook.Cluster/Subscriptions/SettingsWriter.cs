@@ -27,8 +27,8 @@ public sealed class SettingsWriter(
     }
 
     /// <summary>
-    /// Like <see cref="ValidateAsync"/>, but returns the warning that <see cref="StoreAsync"/> would return, and lists undecryptable
-    /// secrets instead of rejecting them.
+    /// Like <see cref="ValidateAsync"/>, but returns the warning that <see cref="StoreAsync"/> would return, and lists
+    /// undecryptable secrets instead of rejecting them.
     /// </summary>
     public async Task<Result<SettingsDryRun>> DryRunAsync(string id, SettingsChange given, CancellationToken cancellation)
     {

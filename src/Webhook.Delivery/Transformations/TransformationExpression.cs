@@ -6,7 +6,7 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery.Transformations;
 
-/// <summary>A parsed transformation or filter. Its functions share mutable state, so it serves one evaluation at a time.</summary>
+/// <summary>A parsed transformation or filter. Its functions share mutable state, so it runs one evaluation at a time.</summary>
 /// <param name="source">The expression's text.</param>
 /// <param name="expression">The root of the expression tree.</param>
 /// <param name="meter">Limits the work of each evaluation.</param>

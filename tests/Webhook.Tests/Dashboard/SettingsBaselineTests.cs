@@ -112,6 +112,18 @@ public sealed class SettingsBaselineTests
     }
 
     [Fact]
+    public void The_form_asks_for_the_client_secret_if_a_colleague_has_removed_OAuth()
+    {
+        var form = new SettingsForm(Opened);
+        form.OAuth.Scope = "mine";
+
+        form.Rebase(Opened with { OAuth = null, AuthorizationSet = true });
+
+        Assert.Equal(OAuth.TokenUrl, form.OAuth.TokenUrl);
+        Assert.Equal("oauth.client_secret", form.Problem?.Field);
+    }
+
+    [Fact]
     public void A_restored_draft_keeps_a_colleagues_change_of_another_OAuth_field()
     {
         var form = new SettingsForm(Opened);

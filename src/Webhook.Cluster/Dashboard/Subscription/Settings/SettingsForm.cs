@@ -54,7 +54,7 @@ internal sealed class SettingsForm(SubscriptionView view)
     /// <summary>The validation error that prevents saving, or null.</summary>
     public CommandRejected? Problem =>
         Invalid("authorization", OAuth.IsUsed ? null : Authorization.Problem)
-        ?? Invalid("oauth.client_secret", OAuth.IsUsed ? OAuth.ClientSecret.Problem : null)
+        ?? Invalid("oauth.client_secret", OAuth.IsUsed ? FindClientSecretProblem() : null)
         ?? Invalid("headers", FindHeaderProblem())
         ?? Invalid("client_certificate", ClientCertificate.Problem)
         ?? Invalid("trusted_ca", TrustedCa.Problem)
@@ -157,6 +157,9 @@ internal sealed class SettingsForm(SubscriptionView view)
 
         Headers.AddRange(names.Where(unlisted.Contains).Select(name => new SecretInput(name, isSet: true)));
     }
+
+    private string? FindClientSecretProblem() =>
+        OAuth.ClientSecret is { IsSet: false, Change.IsGiven: false } ? "Enter the client secret." : OAuth.ClientSecret.Problem;
 
     private string? FindHeaderProblem()
     {

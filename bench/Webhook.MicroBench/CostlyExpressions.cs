@@ -22,7 +22,8 @@ internal static class CostlyExpressions
         ["copied lists"] = Case(Repeat("[@,@]", 30, "|"), "[[[[[[[[1]]]]]]]]"),
         ["copied objects"] = Case(Repeat("{a:@,b:@}", 30, "|"), """{"a":{"a":{"a":{"a":{}}}}}"""),
         ["copied empty names"] = Case(
-            $"[{Repeat("@", 8, ",")}]|[{Repeat("@", 1_100, ",")}]", Repeat("{\"\":", 60, "") + "{}" + new string('}', 60)),
+            $"[{Repeat("@", 8, ",")}]|[{Repeat("@", 1_015, ",")}]|!@",
+            Repeat("{\"\":", 60, "") + "{}" + new string('}', 60)),
         ["copied numbers"] = Case(Repeat("[@,@]", 30, "|"), Items("1")),
         ["merge"] = Case(ListOf("!merge(@,@)"), $$"""{"a":{{Items("""{"a":{}}""")}}}"""),
         ["zip"] = Case(ListOf("!zip(@)"), Items("1")),

@@ -48,7 +48,8 @@ public sealed class WaitingEvaluationTests : IAsyncLifetime
         {
             var view = await _node.AwaitAsync(id, view => view.GetProperty("undelivered").GetInt32() == 0, $"{id} is done");
             Assert.Equal(0, view.GetProperty("parked").GetInt32());
-            Assert.Single(view.GetProperty("attempts").EnumerateArray());
+            var attempts = await _node.GetAsync($"/v1/subscriptions/{id}/attempts");
+            Assert.Single(attempts.GetProperty("attempts").EnumerateArray());
         }
 
         Assert.Equal(

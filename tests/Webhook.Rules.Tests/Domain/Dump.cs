@@ -9,7 +9,8 @@ internal static class Dump
     public static string Of(SubscriptionState state)
     {
         var text = new StringBuilder()
-            .AppendLine($"{state.LastRecord} {state.Generation} {state.RetryEpoch} {state.ControlVersion} {state.Delivered} {state.LastNumber} {state.CompleteUntil}")
+            .AppendLine($"{state.LastRecord} {state.Generation} {state.RetryEpoch} {state.ControlVersion}")
+            .AppendLine($"{state.Delivered} {state.LastNumber} {state.CompleteUntil}")
             .AppendLine($"{state.IsCancelled} {state.CancelledAt} {state.IsPaused} {state.IsSuspended} {state.Retry} {state.LastError}")
             .AppendLine($"{state.Settings} {state.Settings?.Authorization?.Value} {state.Settings?.SigningSecret?.Value} {state.Settings?.PreviousSecret?.Value}")
             .AppendLine($"refused {string.Join(' ', state.ConsecutiveRefusals.Order(StringComparer.Ordinal))}")

@@ -84,7 +84,8 @@ public class TimelineTests
     {
         var subscription = Live(Every(TimeSpan.FromSeconds(0.1), 3_000), (_, _) => 410, TimeSpan.FromSeconds(299));
         Assert.InRange(subscription.Posts.Count, 5, 8);
-        Assert.Equal(3_000, subscription.QueuedIds.Count() + Every(TimeSpan.FromSeconds(0.1), 3_000).Count(e => e.At > TimeSpan.FromSeconds(299)));
+        var notYetSent = Every(TimeSpan.FromSeconds(0.1), 3_000).Count(e => e.At > TimeSpan.FromSeconds(299));
+        Assert.Equal(3_000, subscription.QueuedIds.Count() + notYetSent);
     }
 
     private static bool IsBad(string eventId) => eventId.StartsWith("bad", StringComparison.Ordinal);

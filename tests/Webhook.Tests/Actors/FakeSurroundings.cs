@@ -17,7 +17,8 @@ internal sealed class FakeSurroundings(IActorRef region)
 
     public Func<PayloadDeletion, Task> OnPrune { get; set; } = _ => Task.CompletedTask;
 
-    public Func<SubscriptionSnapshot, Task<RepairDecision>> OnRepair { get; set; } = known => Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
+    public Func<SubscriptionSnapshot, Task<RepairDecision>> OnRepair { get; set; } =
+        known => Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
 
     public ConcurrentQueue<SubscriptionListRow> Rows { get; } = new();
 

@@ -75,7 +75,8 @@ public class StoppedActorsTests
     [Fact]
     public void A_state_is_kept_until_it_is_resolved_but_a_backoff_expires()
     {
-        _stopped.AddState("a", new SubscriptionSnapshot(SubscriptionState.Initial with { LastRecord = 7 }, []), Lineage.None, TestSubscription.Epoch);
+        var known = new SubscriptionSnapshot(SubscriptionState.Initial with { LastRecord = 7 }, []);
+        _stopped.AddState("a", known, Lineage.None, TestSubscription.Epoch);
         Fail(TestSubscription.Epoch);
         _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddMinutes(1));
         Assert.NotNull(WaitOf("a"));

@@ -166,7 +166,8 @@ public sealed class UnplannedStopTests : ActorSpec
         var repair = new TaskCompletionSource<RepairDecision>();
         Surroundings.OnRepair = _ => repair.Task;
         Services = Services with { Admission = new SemaphoreSlim(2) };
-        Services.Stopped.AddState(Id, new SubscriptionSnapshot(SubscriptionState.Initial with { LastRecord = 7 }, []), Lineage.None, Time.Now);
+        var known = new SubscriptionSnapshot(SubscriptionState.Initial with { LastRecord = 7 }, []);
+        Services.Stopped.AddState(Id, known, Lineage.None, Time.Now);
         var actor = StartActor();
         actor.Tell(Event(1), TestActor);
         actor.Tell(new Rerouted(Event(2)), TestActor);

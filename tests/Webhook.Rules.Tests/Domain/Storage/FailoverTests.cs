@@ -124,7 +124,9 @@ public sealed class FailoverTests
         Assert.Equal([numbers["a"] + 1, numbers["b"], known.State.LastRecord], again.Keys.Order());
         Assert.Equal("b", Assert.Single(Assert.IsType<EventsAccepted>(again[numbers["b"]]).Accepted).EventId);
         var last = again[known.State.LastRecord];
-        Assert.Equal(Dump.Of(known.State with { LastRecord = known.State.LastRecord + 1 }), Dump.Of(SubscriptionRules.Apply(known.State, last)));
+        Assert.Equal(
+            Dump.Of(known.State with { LastRecord = known.State.LastRecord + 1 }),
+            Dump.Of(SubscriptionRules.Apply(known.State, last)));
     }
 
     [Fact]

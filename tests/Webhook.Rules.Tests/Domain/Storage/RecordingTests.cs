@@ -219,7 +219,8 @@ public class RecordingTests
         subscription.Confirm();
         Assert.Equal(Phase.Waiting, subscription.Phase);
         Assert.Equal(["c"], subscription.QueuedIds);
-        Assert.Equal([true, true, false], subscription.Recorded<EventsDelivered>().SelectMany(e => e.Deliveries).Select(d => d.ResetsRetries));
+        var deliveries = subscription.Recorded<EventsDelivered>().SelectMany(e => e.Deliveries);
+        Assert.Equal([true, true, false], deliveries.Select(d => d.ResetsRetries));
     }
 
     [Fact]

@@ -20,7 +20,8 @@ public class SnapshotRulesTests
             subscription.Accept($"e{i}");
         }
 
-        Assert.Equal(due, SnapshotRules.IsDue(subscription.Durable with { LastRecord = 1_000 + since }, sequence: 1_000, subscription.Durable.LastPosition));
+        var state = subscription.Durable with { LastRecord = 1_000 + since };
+        Assert.Equal(due, SnapshotRules.IsDue(state, sequence: 1_000, subscription.Durable.LastPosition));
     }
 
     [Theory]
@@ -31,7 +32,11 @@ public class SnapshotRulesTests
     public void A_large_deduplication_window_delays_the_next_snapshot(int remembered, int since, bool due)
     {
         var ids = Enumerable.Range(0, remembered).Select(i => new DeduplicationEntry($"e{i}", default, TestSubscription.Epoch, i)).ToList();
-        var state = TestSubscription.Active().Durable with { LastRecord = 1_000 + since, Deduplication = DeduplicationWindow.Restore(ids) };
+        var state = TestSubscription.Active().Durable with
+        {
+            LastRecord = 1_000 + since,
+            Deduplication = DeduplicationWindow.Restore(ids),
+        };
         Assert.Equal(due, SnapshotRules.IsDue(state, sequence: 1_000, state.LastPosition));
     }
 

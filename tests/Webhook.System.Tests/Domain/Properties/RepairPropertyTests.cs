@@ -83,7 +83,8 @@ public sealed class RepairPropertyTests
             _ when _running.State.Generation == 0 => ("create", Create),
             < 55 => ("accept", () => Accept($"event-{_ticks}")),
             < 57 => ("recreate", Create),
-            < 63 => ("snapshot", () => Commit(Stored with { Snapshots = Stored.Snapshots.SetItem(_running.State.LastRecord, _running) })),
+            < 63 => ("snapshot", () =>
+                Commit(Stored with { Snapshots = Stored.Snapshots.SetItem(_running.State.LastRecord, _running) })),
             < 73 => ("stop", Stop),
             < 79 => ("stop during a write", StopDuringWrite),
             < 86 => ("check", () => Check()),

@@ -59,7 +59,8 @@ internal sealed class SimulatedJournal : IDisposable
 
     public void Deliver(params IReadOnlyList<QueuedEvent> events) => Write(DeliveriesOf(events));
 
-    public void Park(QueuedEvent e) => Write(new EventRefused(AttemptOf(e, Outcome.Refused), Deferral: null, ResetsRetries: false, Now));
+    public void Park(QueuedEvent e) =>
+        Write(new EventRefused(AttemptOf(e, Outcome.Refused), Deferral: null, ResetsRetries: false, Now));
 
     public void Replay(QueuedEvent e) => Write(
         State.Held.IsParked(e.EventId)

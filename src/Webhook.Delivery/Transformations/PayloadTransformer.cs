@@ -19,9 +19,12 @@ public static class PayloadTransformer
     private const int MaxBodyBytes = 64 * 1024;
 
     /// <summary>
-    /// Applies <paramref name="expression"/> to <paramref name="payload"/>. Errors in either are returned, not thrown. A node
-    /// uses the <see cref="TransformationScheduler"/> instead, because this runs on the caller's thread.
+    /// Applies <paramref name="expression"/> to <paramref name="payload"/>. Errors in either are returned, not thrown.
     /// </summary>
+    /// <remarks>
+    /// This runs on the caller's thread, so a node uses the <see cref="TransformationScheduler"/> instead. Keep the signature:
+    /// each release compares its results with those of this method in the previous release.
+    /// </remarks>
     /// <param name="expression">The JMESPath expression.</param>
     /// <param name="payload">The event's JSON.</param>
     /// <param name="eventId">The value of <c>event_id()</c>; null for the sample event, which counts as a test.</param>

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using Microsoft.Playwright;
 using Webhook.Messages;
 using static Microsoft.Playwright.Assertions;
@@ -38,6 +39,36 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
         await Customers.UntilAsync("strict-1", v => v.GetProperty("delivered").GetInt64() == 6, "all are delivered");
         await Window.SaysAsync("Deliveries are working");
         await Expect(Window.By(AriaRole.Region, "What refused events have in common")).ToHaveCountAsync(0);
+        Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task Save_stops_once_if_a_colleague_has_changed_the_transformation()
+    {
+        const string id = "strict-2";
+        const string mine = "{ext_uid: user.ext_uid || user.id}";
+        const string theirs = "{ext_uid: user.ext_uid, lesson: lesson.id}";
+        await Customers.CreateAsync(id, Endpoint.UrlOf("strict"), events: 3);
+        await Customers.SendAsync(id, "unknown-1", new User("7", "Ann Archer", "ann@example.com"));
+        await Customers.SendAsync(id, "unknown-2", new User("8", "Ben Baker", "ben@example.com"));
+        await Customers.SendAsync(id, "known-4");
+        await Customers.UntilAsync(id, view => view.GetProperty("parked").GetInt32() == 2, "the unknown learners are parked");
+        await Window.Page.GotoAsync(await Customers.LinkAsync(id));
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await Window.OpenDialogAsync("Edit transformation …");
+        await Window.Labelled("Transformation").FillAsync(mine);
+        using var changed = await Cluster.Nodes[0].Api.PutAsJsonAsync($"/v1/subscriptions/{id}", new { transformation = theirs });
+        changed.EnsureSuccessStatusCode();
+
+        await Window.By(AriaRole.Button, "Save").ClickAsync();
+
+        await Expect(Window.By(AriaRole.List, "Current settings")).ToContainTextAsync(theirs);
+        await Expect(Window.Labelled("Transformation")).ToHaveValueAsync(mine);
+        Assert.Equal(theirs, (await Customers.ViewAsync(id)).GetProperty("transformation").GetString());
+        await Window.ShootAsync("transformation-conflict", isWhole: false);
+        await Window.By(AriaRole.Button, "Save").ClickAsync();
+        await Window.SaysAsync("Replay parked");
+        Assert.Equal(mine, (await Customers.ViewAsync(id)).GetProperty("transformation").GetString());
         Window.AssertQuiet();
     }
 }

@@ -43,7 +43,7 @@ internal static class AttemptRules
         && !state.IsStopped
         && outcome.Result is { Outcome: not Outcome.Delivered, Reached: true }
         && !RetryRules.RequestsDelay(outcome.Result)
-        && !IsRefusal(policy, state, outcome);
+        && !BlamesEvent(policy, state, outcome);
 
     /// <summary>Whether a failure that needs a probe was the last retry, or its event's last allowed refusal.</summary>
     public static bool IsLastAttempt(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome failure) =>
@@ -117,10 +117,10 @@ internal static class AttemptRules
         if (!Counts(policy, state, outcome, now))
         {
             var record = ToRecord(state, outcome, outcome.Result.Outcome);
-            return new Decision([RetryRules.AfterFailure(policy, state, outcome, record, isRefused: false, now)], null);
+            return new Decision([RetryRules.AfterFailure(policy, state, outcome, record, isLastRefusal: false, now)], null);
         }
 
-        if (IsRefusal(policy, state, outcome))
+        if (BlamesEvent(policy, state, outcome))
         {
             return new Decision([Refused(policy, state, outcome, state.Delivered, now)], null);
         }
@@ -191,7 +191,7 @@ internal static class AttemptRules
     /// Whether to blame a refusal on the event rather than the endpoint. The endpoint is blamed once the event has used up its
     /// retries with no other event delivered in between.
     /// </summary>
-    private static bool IsRefusal(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome) =>
+    private static bool BlamesEvent(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome) =>
         CountsAsRefusal(state, outcome)
         && (
             state.Held.Find(outcome.Attempt.EventId) is not { } queued
@@ -245,6 +245,6 @@ internal static class AttemptRules
         DateTimeOffset now
     ) =>
         RetryRules.AfterFailure(
-            policy, state, outcome, ToRecord(state, outcome, Outcome.Failed), isRefused: CountsAsRefusal(state, outcome),
+            policy, state, outcome, ToRecord(state, outcome, Outcome.Failed), isLastRefusal: CountsAsRefusal(state, outcome),
             now);
 }

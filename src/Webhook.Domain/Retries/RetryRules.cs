@@ -20,14 +20,14 @@ internal static class RetryRules
     /// <param name="state">The subscription's state, including the current retry.</param>
     /// <param name="outcome">The failed attempt.</param>
     /// <param name="record">The attempt's record for the journal.</param>
-    /// <param name="isRefused">Whether the event was refused too often, which suspends without further retries.</param>
+    /// <param name="isLastRefusal">Whether the event was refused too often, which suspends without further retries.</param>
     /// <param name="now">The current time.</param>
     public static AttemptFailed AfterFailure(
         DeliveryPolicy policy,
         SubscriptionState state,
         AttemptOutcome outcome,
         AttemptRecord record,
-        bool isRefused,
+        bool isLastRefusal,
         DateTimeOffset now)
     {
         var retry = state.Retry ?? new Retry(0, new Backoff(now, now));
@@ -36,12 +36,12 @@ internal static class RetryRules
             retry = retry with { RateLimitedSince = retry.RateLimitedSince ?? now };
         }
 
-        if (GetsQuickRetry(policy, state, outcome.Result, isRefused, now))
+        if (GetsQuickRetry(policy, state, outcome.Result, isLastRefusal, now))
         {
             return new AttemptFailed(record, FailureConsequence.Wait, QuickRetry(policy, retry, outcome, now), now);
         }
 
-        if (HasRetriesLeft(policy, state) && !isRefused)
+        if (HasRetriesLeft(policy, state) && !isLastRefusal)
         {
             return new AttemptFailed(record, FailureConsequence.Wait, RegularRetry(policy, state, retry, outcome, now), now);
         }
@@ -96,9 +96,9 @@ internal static class RetryRules
     }
 
     private static bool GetsQuickRetry(
-        DeliveryPolicy policy, SubscriptionState state, PostResult result, bool isRefused, DateTimeOffset now) =>
+        DeliveryPolicy policy, SubscriptionState state, PostResult result, bool isLastRefusal, DateTimeOffset now) =>
         MayBeBusy(policy, state, result, now)
-        && (result.Status == TooManyRequests || (!isRefused && (state.Retry?.QuickRetries ?? 0) < MaxQuickRetries));
+        && (result.Status == TooManyRequests || (!isLastRefusal && (state.Retry?.QuickRetries ?? 0) < MaxQuickRetries));
 
     /// <summary>The failed attempt's result, or its probe's if that has a longer <c>Retry-After</c>.</summary>
     private static PostResult ResultWithLongestDelay(AttemptOutcome outcome) =>

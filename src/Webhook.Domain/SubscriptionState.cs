@@ -82,7 +82,7 @@ public sealed record SubscriptionState
     /// <summary>Whether delivery has stopped because the last retry failed.</summary>
     public bool IsSuspended { get; init; }
 
-    /// <summary>The scheduled or running retry; null if nothing has failed since the last delivery.</summary>
+    /// <summary>The scheduled or running retry, or the wait for a <c>Retry-After</c>; null if there is neither.</summary>
     public Retry? Retry { get; init; }
 
     /// <summary>The queued and parked events.</summary>

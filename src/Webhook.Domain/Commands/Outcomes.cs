@@ -12,8 +12,8 @@ public sealed record AttemptOutcome(string SubscriptionId, Attempt Attempt, Post
     public AttemptOutcome? Probe { get; init; }
 
     /// <summary>
-    /// Whether the failure counts towards the retry limit without a quick retry first. Set when a recent quick retry has shown
-    /// that the endpoint is not just busy.
+    /// Whether the failure <see cref="AttemptRules.Counts">counts</see> without a quick retry first. Set when a recent quick
+    /// retry has shown that the endpoint is not just busy.
     /// </summary>
     public bool CountsImmediately { get; init; }
 

@@ -50,8 +50,8 @@ internal static class AttemptRules
         CountsAsRefusal(state, failure) || !RetryRules.HasRetriesLeft(policy, state);
 
     /// <summary>
-    /// Whether a refusal or failure counts towards the retry limit. Stale outcomes never count. If the endpoint may just be busy,
-    /// its first error response and all 429 responses do not count either.
+    /// Whether to take a refusal or failure at face value, as a sign of a bad event or a broken endpoint. Stale outcomes never
+    /// count. If the endpoint may just be busy, its first error response and all 429 responses do not count either.
     /// </summary>
     public static bool Counts(DeliveryPolicy policy, SubscriptionState state, AttemptOutcome outcome, DateTimeOffset now)
     {

@@ -3,13 +3,12 @@ using System.Collections.Immutable;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Slows down delivery to an endpoint whose responses show that it is busy. Not persisted, so it resets on restart.
+/// Slows down delivery to an endpoint whose responses show that it is busy, and remembers the quick retries and probes that
+/// have failed. Not persisted, so it resets on restart.
 /// </summary>
 public sealed record Throttle
 {
-    /// <summary>
-    /// No throttling. The first non-2xx response gets a quick retry and does not count towards the retry limit.
-    /// </summary>
+    /// <summary>No throttling. The first non-2xx response after a recent delivery gets a quick retry.</summary>
     public static readonly Throttle None = new();
 
     /// <summary>
@@ -28,7 +27,7 @@ public sealed record Throttle
     /// <summary>The pause in progress; null if there is none.</summary>
     public Backoff? CurrentPause { get; private init; }
 
-    /// <summary>Whether the next error response counts towards the retry limit without a quick retry first.</summary>
+    /// <summary>Whether the next error <see cref="AttemptRules.Counts">counts</see> without a quick retry first.</summary>
     public bool CountsImmediately => Pause == TimeSpan.Zero && ImmediateFailuresLeft > 0;
 
     /// <summary>Positions of events that failed as probes. Other events are preferred for the next probe.</summary>
@@ -53,7 +52,7 @@ public sealed record Throttle
         return Pause == TimeSpan.Zero ? this : this with { Pause = Pause > MinPause ? Pause * 0.9 : TimeSpan.Zero };
     }
 
-    /// <summary>Updates the throttle after a refusal or failure that counts towards the retry limit.</summary>
+    /// <summary>Updates the throttle after a refusal or failure that <see cref="AttemptRules.Counts">counts</see>.</summary>
     /// <param name="retry">The retry that preceded the attempt; null if there was none.</param>
     public Throttle AfterFailure(Retry? retry) =>
         retry is { QuickRetries: 1 } ? this with { ImmediateFailuresLeft = ImmediateFailures }

@@ -21,5 +21,8 @@ jobs:
         with:
           global-json-file: global.json
       # Webhook.Cluster references every other shipped project, directly or not, so this audits all of them.
-      # NU1903 is a high advisory, and NU1904 a critical one. NU1900 means that the advisories could not be downloaded.
-      - run: dotnet restore src/Webhook.Cluster --force -p:NuGetAuditMode=all -warnaserror:NU1900,NU1903,NU1904
+      # NU1903 is a high advisory, and NU1904 a critical one.
+      # NU1900 means that the advisories could not be downloaded, and NU1905 that the feed serves none.
+      - run: >-
+          dotnet restore src/Webhook.Cluster --force --configfile .github/audit.config
+          -p:NuGetAuditMode=all -warnaserror:NU1900,NU1903,NU1904,NU1905

@@ -46,16 +46,19 @@ public sealed class BuildWarningTests : IDisposable
     [InlineData("advisory", Severity.High, 1, "error NU1903")]
     [InlineData("advisory", Severity.Critical, 1, "error NU1904")]
     [InlineData("broken", Severity.Moderate, 1, "error NU1900")]
+    [InlineData("mirror", Severity.High, 1, "error NU1905")]
     public async Task The_weekly_audit_fails_for_a_high_or_critical_advisory_or_without_the_advisories(
         string feed, Severity severity, int expectedCode, string message)
     {
         await using var feeds = await Feeds.StartAsync(severity);
         WriteSettings(feeds.Source(feed));
+        Write(".github/audit.config", Regex.Replace(Repository.Read(".github", "audit.config"), "<add .*/>", feeds.Source(feed)));
         WriteProject("src/Library/Library.csproj", $"""<PackageReference Include="{Package}" />""");
         WriteProject("src/Webhook.Cluster/Sample.csproj", """<ProjectReference Include="../Library/Library.csproj" />""");
-        var command = Regex.Match(Repository.Read(".github", "workflows", "audit.yml"), "run: dotnet (.+)").Groups[1].Value;
+        var command = Regex.Match(Repository.Read(".github", "workflows", "audit.yml"), @"(?s)dotnet (restore .+)");
+        var arguments = command.Groups[1].Value.Split([' ', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
-        var (code, output, _) = await DotnetAsync([.. command.Split(' '), "-p:RestoreNoHttpCache=true"]);
+        var (code, output, _) = await DotnetAsync([.. arguments, "-p:RestoreNoHttpCache=true"]);
 
         Assert.Contains(message, output, StringComparison.Ordinal);
         Assert.Equal(expectedCode, code);
@@ -84,7 +87,9 @@ public sealed class BuildWarningTests : IDisposable
     private Task<(int Code, string Output, string Error)> DotnetAsync(params string[] arguments) =>
         CommandRunner.RunProgramAsync("dotnet", _folder.Path, [.. arguments, "--disable-build-servers", "-p:RunAnalyzers=false"]);
 
-    /// <summary>NuGet feeds without packages. Only the feed "advisory" serves the list of advisories that it announces.</summary>
+    /// <summary>
+    /// NuGet feeds without packages. Only "advisory" serves the list of advisories that it announces. "mirror" announces none.
+    /// </summary>
     private sealed class Feeds : LoopbackServer
     {
         private Feeds(Severity severity)
@@ -93,6 +98,9 @@ public sealed class BuildWarningTests : IDisposable
                 {"version":"3.0.0","resources":[
                   {"@id":"{{Address}}/{{feed}}/packages/","@type":"PackageBaseAddress/3.0.0"},
                   {"@id":"{{Address}}/{{feed}}/advisories.json","@type":"VulnerabilityInfo/6.7.0"}]}
+                """));
+            Routes.MapGet("/mirror/index.json", () => Json($$"""
+                {"version":"3.0.0","resources":[{"@id":"{{Address}}/mirror/packages/","@type":"PackageBaseAddress/3.0.0"}]}
                 """));
             Routes.MapGet("/advisory/advisories.json", () => Json($$"""[{"@name":"base","@id":"{{Address}}/base.json","@updated":"2026-01-01T00:00:00Z"}]"""));
             Routes.MapGet("/base.json", () => Json($$"""

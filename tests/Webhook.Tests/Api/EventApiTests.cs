@@ -334,6 +334,10 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     [InlineData("""{"since":"2026-01-05T10:00:00Z","until":7}""", "until")]
     [InlineData("""{"since":"2026-01-05T10:00:00Z","dry_run":"yes"}""", "dry_run")]
     [InlineData("""{"all":true,"dry_run":true}""", "dry_run")]
+    [InlineData("""{"since":"2026-01-05T10:00:00Z","only_filtered":"yes"}""", "only_filtered")]
+    [InlineData("""{"all":true,"only_filtered":true}""", "only_filtered")]
+    [InlineData("""{"since":"2026-01-05T10:00:00Z","dryrun":true}""", "dryrun")]
+    [InlineData("""{"since":"2026-01-05T10:00:00Z","until":"2026-01-05T10:00:00Z"}""", "until")]
     public async Task Invalid_replay_names_the_field(string body, string field)
     {
         await _node.CreateAsync("find-3", "http://127.0.0.1:9/hook");

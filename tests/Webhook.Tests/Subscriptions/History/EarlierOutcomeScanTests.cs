@@ -34,4 +34,23 @@ public sealed class EarlierOutcomeScanTests
 
         Assert.Equal(deliveredAt, found[replayed.Number].DeliveredAt);
     }
+
+    [Fact]
+    public async Task An_acceptance_is_found_in_a_summary_that_has_taken_the_place_of_its_record()
+    {
+        using var folder = new TempFolder();
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, folder);
+        using var journal = new SimulatedJournal(database, "a");
+        // More than a week after the subscription was created, so this record starts a summary.
+        journal.Now += TimeSpan.FromDays(10);
+        var late = journal.Accept(1)[0];
+        journal.Now += TimeSpan.FromDays(5);
+        journal.Deliver(late);
+        await journal.SweepAsync();
+
+        var found = await new EarlierOutcomeScan(new JournalReader(database), "a", creationRecord: 1).FindAsync(
+            [new Queueing(late.Number, late.AcceptedAt, late.PayloadRecord)], CancellationToken.None);
+
+        Assert.Equal((late.AcceptedAt, null), (found[late.Number].AcceptedAt, found[late.Number].Outcome));
+    }
 }

@@ -181,6 +181,22 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
         Assert.True((await ReadTrailAsync("event-8", 1)).Payload.IsEmpty);
     }
 
+    [Fact]
+    public async Task An_erased_filtered_event_is_not_replayed_even_before_its_payload_is_deleted()
+    {
+        await WriteAsync(
+            "b",
+            from: 1,
+            Accepted("event-1", second: 0) with { Number = 1, IsFiltered = true },
+            Accepted("event-2", second: 1) with { Number = 2, IsFiltered = true },
+            new EventsErased([], At.AddSeconds(2)) { Events = [new("event-1", At)] });
+
+        var replayable = await _history.ReplayableAsync("b", new(1), new(At, At.AddMinutes(1)), _ => false, default)
+            .ToListAsync();
+
+        Assert.Equal("event-2", Assert.Single(replayable).EventId);
+    }
+
     private async Task<EventTrail> ReadTrailAsync(string eventId, long payloadRecord)
     {
         var lookup = await _history.LookupAsync("a", new GenerationStart(1), CancellationToken.None);

@@ -1,4 +1,5 @@
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.History;
 
@@ -28,5 +29,23 @@ public sealed class SearchTurnTests
         }
 
         Assert.Equal(["late", "late"], await Task.WhenAll(running, next).WaitAsync(Timeout));
+    }
+
+    [Fact]
+    public async Task A_lookup_by_sequence_number_does_not_wait_for_a_running_search()
+    {
+        using var folder = new TempFolder();
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, folder);
+        using var journal = new SimulatedJournal(database, "busy");
+        journal.Deliver(journal.Accept(1));
+        await journal.FlushAsync();
+        var history = new EventHistory(new JournalReader(database)) { SearchTimeout = Timeout };
+        var lookup = await history.LookupAsync("busy", new(1), default);
+
+        // The search keeps the subscription's turn until the lookup has finished.
+        var found = await history.SearchAsync(
+            "busy", () => history.FindAsync(lookup, ["#1"], default).WaitAsync(Timeout), default);
+
+        Assert.Equal("e1", found["#1"].EventId);
     }
 }

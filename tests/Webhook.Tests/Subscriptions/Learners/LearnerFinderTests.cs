@@ -4,6 +4,9 @@ using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
+using Webhook.Persistence;
+using Webhook.Tests.Subscriptions.History;
 using Webhook.Tests.Subscriptions.Retention;
 
 namespace Webhook.Tests.Subscriptions.Learners;
@@ -185,6 +188,28 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
         Assert.Equal(["rejected", "undelivered"], states.Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public async Task A_parked_event_is_listed_although_its_record_was_deleted()
+    {
+        const string id = "parked-without-record";
+        var node = shared.Node;
+        using var journal = new SimulatedJournal(node.Services.GetRequiredService<Database>(), id)
+        {
+            Now = DateTimeOffset.UtcNow,
+        };
+        var parked = journal.Accept(1)[0];
+        journal.Park(parked);
+        journal.Write(new SubscriptionPaused(journal.Now));
+        await journal.SaveSnapshotAsync();
+        // Version 0.3.0 deleted this record.
+        await journal.DeleteRecordsAsync(parked.PayloadRecord, parked.PayloadRecord);
+
+        var query = JsonSerializer.Serialize(new { id = "learner-1", subscription = id });
+        var found = await node.OkAsync(HttpMethod.Post, Search, query);
+
+        Assert.Equal("parked", Assert.Single(found.GetProperty("events").EnumerateArray()).GetProperty("state").GetString());
+    }
+
     [Theory]
     [InlineData("{}", "email")]
     [InlineData("""{"email":"ann@example.com","id":"1"}""", "email")]
@@ -193,6 +218,7 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
     [InlineData("""{"id":1,"since":"yesterday"}""", "since")]
     [InlineData("""{"id":1,"until":true}""", "until")]
     [InlineData("""{"id":1,"since":"2026-02-01T00:00:00Z","until":"2026-01-01T00:00:00Z"}""", "until")]
+    [InlineData("""{"id":1,"since":"2026-01-01T00:00:00Z","until":"2026-01-01T00:00:00Z"}""", "until")]
     [InlineData("""{"id":1,"limit":0}""", "limit")]
     [InlineData("""{"id":1,"limit":"many"}""", "limit")]
     [InlineData("""{"id":1,"after":"nonsense"}""", "after")]

@@ -53,9 +53,6 @@ internal sealed class ExpressionGenerator(Random random, bool isExtreme)
         "a", "b", "c", " ", "é", "部", "😀", "👩", "🏽", "🇩", "❤", "\u200d", "\ufe0f", "\u0301", "\u0600", "\r\n", "\u1100", "가",
     ];
 
-    /// <summary>Characters that join no emoji.</summary>
-    private static readonly string[] SeparateCharacters = ["a", "b", "c", " ", "é", "部", "😀", "\r\n", "\u1100", "가"];
-
     private static readonly string[] RepeatedSteps =
     [
         "[@, @]", "[@, @][]", "{a: @, b: @}", "not_null(@, @)", "(@ && @)", "(@ || @)", "[[[@]]]", "to_string([@, @])",
@@ -78,9 +75,8 @@ internal sealed class ExpressionGenerator(Random random, bool isExtreme)
         return $"{start} | {pipe} | {Expand('E', random.Next(3))}";
     }
 
-    public byte[] NextPayload(bool hasEmojiSequences = true)
+    public byte[] NextPayload()
     {
-        var characters = hasEmojiSequences ? Characters : SeparateCharacters;
         var scale = isExtreme ? Pick(1, 1, 300) : 1;
         var words = Enumerable.Range(0, random.Next(7) * scale).Select(_ => Text(3));
         return Encoding.UTF8.GetBytes($$"""
@@ -94,10 +90,10 @@ internal sealed class ExpressionGenerator(Random random, bool isExtreme)
               "user": {"name": "Sample"}, "lesson": {"id": "1"}, "score": 0.875
             }
             """);
-
-        string Text(int maxLength) =>
-            JsonSerializer.Serialize(string.Concat(random.GetItems(characters, random.Next(maxLength + 1))));
     }
+
+    private string Text(int maxLength) =>
+        JsonSerializer.Serialize(string.Concat(random.GetItems(Characters, random.Next(maxLength + 1))));
 
     private string Expand(char symbol, int depth)
     {

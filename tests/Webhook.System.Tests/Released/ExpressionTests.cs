@@ -20,11 +20,7 @@ public sealed class ExpressionTests
             var generator = new ExpressionGenerator(Generators.CreateRandom(number), isExtreme: false);
             // The list tells a null from an error, whose body is empty.
             var expression = $"[{generator.NextExpression()}]";
-
-            // In 0.16.0, a slice with step 1 cut emoji sequences short.
-            var hasStepOne = expression.Contains(":]", StringComparison.Ordinal)
-                || expression.Contains(":1]", StringComparison.Ordinal);
-            var payload = generator.NextPayload(hasEmojiSequences: !hasStepOne);
+            var payload = generator.NextPayload();
 
             ReadOnlyMemory<byte> body = released(expression, payload, null, false, "").Body;
             var expected = Encoding.UTF8.GetString(body.Span);

@@ -61,7 +61,7 @@ internal sealed class Recoverer(
             auditImport(exportedAt);
         }
 
-        await importer.ApplyAsync(_report.Plans);
+        await importer.ApplyAsync(_report.Plans, checkForChanges: false);
         await erasure.RunAsync(input.Learners ?? [], _report);
         foreach (var change in history.Lost.Where(change => change.Subscription is not null))
         {

@@ -29,6 +29,9 @@ internal sealed class ImportPlan
 
     private readonly JsonObject _row;
 
+    /// <summary>The subscription from which this plan was made; null if it did not exist.</summary>
+    private readonly JsonObject? _original;
+
     /// <summary>The subscription as the API returns it; empty unless it is active, since creating it keeps no setting.</summary>
     private readonly JsonObject _active;
 
@@ -44,6 +47,7 @@ internal sealed class ImportPlan
         Line = row.Line;
         Id = IdOf(row)!;
         _row = row.Fields;
+        _original = current;
         _secrets = ImportSecrets.From(_row).Where(secret => !undecryptable.Contains(secret.Key)).ToDictionary();
         var phase = (string?)current?["phase"];
         var isCancelled = phase == nameof(Phase.Cancelled);
@@ -149,6 +153,46 @@ internal sealed class ImportPlan
         {
             yield return $"{ImportSecrets.Field}: Expected an object, as written by subscription export --with-secrets.";
         }
+    }
+
+    /// <summary>
+    /// Describes a change since planning after which the steps could reactivate a customer who has left, or send credentials to a
+    /// URL that they were not meant for. Returns null if there is none.
+    /// </summary>
+    /// <param name="latest">The subscription as the API returns it now; null if it does not exist.</param>
+    public string? FindConflict(JsonObject? latest)
+    {
+        if (_original is null)
+        {
+            return latest is null ? null : "The subscription was created";
+        }
+
+        if (latest is null)
+        {
+            return "The subscription was removed";
+        }
+
+        if (IsActive && (string?)latest["phase"] == nameof(Phase.Cancelled))
+        {
+            return "The subscription was cancelled";
+        }
+
+        if (!JsonNode.DeepEquals(latest["generation"], _original["generation"]))
+        {
+            return "The subscription was reactivated";
+        }
+
+        if (!JsonNode.DeepEquals(latest["callback_url"], _original["callback_url"]))
+        {
+            return "The callback URL was changed";
+        }
+
+        if (!JsonNode.DeepEquals(latest["oauth"]?["token_url"], _original["oauth"]?["token_url"]))
+        {
+            return "The OAuth token URL was changed";
+        }
+
+        return null;
     }
 
     private void AddWarning(string? text)

@@ -54,33 +54,58 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
     }
 
     /// <summary>Applies the plans. One that fails gets an error, and does not stop the others.</summary>
-    public Task ApplyAsync(IReadOnlyList<ImportPlan> plans) => ForEachAsync(plans.Count, "Imported", async i =>
+    /// <param name="plans">The result of planning.</param>
+    /// <param name="checkForChanges">Whether to read each subscription again, and to fail a plan that is outdated.</param>
+    public Task ApplyAsync(IReadOnlyList<ImportPlan> plans, bool checkForChanges = true) =>
+        ForEachAsync(plans.Count, "Imported", i => ApplyAsync(plans[i], checkForChanges));
+
+    private async Task ApplyAsync(ImportPlan plan, bool checkForChanges)
     {
+        if (plan.Steps.Count == 0)
+        {
+            return;
+        }
+
         try
         {
-            foreach (var step in plans[i].Steps)
+            // Only once for all steps and their retries, which would otherwise find the import's own changes.
+            if (checkForChanges && plan.FindConflict(await ReadAsync(plan.Id)) is { } conflict)
             {
-                var response = await throttle.SendAsync(() => RunAsync(plans[i], step));
-                plans[i].AddNodeWarning(response.TryGetProperty("warning", out var warning) ? warning.GetString() : null);
+                plan.Error = $"{conflict} during the import, so the row was not applied. Check it, and run the import again.";
+                return;
+            }
+
+            foreach (var step in plan.Steps)
+            {
+                var response = await throttle.SendAsync(() => RunAsync(plan, step));
+                plan.AddNodeWarning(response.TryGetProperty("warning", out var warning) ? warning.GetString() : null);
             }
         }
         catch (Exception e) when (e is ApiException or HttpRequestException or TaskCanceledException)
         {
-            plans[i].Error = e.Message;
+            plan.Error = e.Message;
         }
-    });
+    }
 
-    private async Task<ImportPlan> PlanAsync(ImportRow row)
+    /// <summary>Returns null if the subscription does not exist.</summary>
+    private async Task<JsonObject?> ReadAsync(string id)
     {
-        var path = ApiPath.ForSubscription(ImportPlan.IdOf(row)!);
-        JsonObject? current = null;
         try
         {
-            current = JsonObject.Create(await throttle.SendAsync(() => api.GetAsync(path)));
+            return JsonObject.Create(await throttle.SendAsync(() => api.GetAsync(ApiPath.ForSubscription(id))));
         }
         catch (ApiException e) when (e.Problem is { Kind: ApiProblem.SubscriptionNotFound })
         {
-            // The import creates it.
+            return null;
+        }
+    }
+
+    private async Task<ImportPlan> PlanAsync(ImportRow row)
+    {
+        JsonObject? current;
+        try
+        {
+            current = await ReadAsync(ImportPlan.IdOf(row)!);
         }
         catch (ApiException e) when (e.IsTemporary)
         {

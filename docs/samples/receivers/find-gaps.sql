@@ -1,4 +1,4 @@
--- Returns one row per gap. Pass the latest webhook-complete-until as the parameter.
+-- Returns one row per gap. Pass the highest webhook-complete-until as the parameter.
 -- To skip numbers that you have already checked, replace both zeros with the highest of them.
 -- This also keeps the query fast on a large table.
 WITH received AS (

@@ -39,7 +39,7 @@ internal static class ApiDescription
               { "name": "webhook-complete-until", "in": "header", "required": true,
                 "schema": { "type": "integer", "format": "int64" },
                 "description":
-                  "A watermark: every event up to this sequence number has been delivered, parked, dropped or erased." },
+                  "A watermark: every event up to this number was delivered, parked, filtered or removed. Keep the highest." },
               { "name": "webhook-signature", "in": "header", "schema": { "type": "string" },
                 "description":
                   "Space-separated Standard Webhooks 1.0 signatures. Omitted if the subscription has no signing secret." },

@@ -113,7 +113,7 @@ internal sealed class Lookup(string name, string description, int summarizedWeek
     private static async Task<(double Milliseconds, int Events)> TimeRequestsAsync(
         BenchCluster cluster, string path, Func<string?, object> body, CancellationToken cancellation)
     {
-        var (startedAt, events, after) = (Stopwatch.GetTimestamp(), 0, default(string));
+        var (startedAt, events, after) = (Stopwatch.GetTimestamp(), new HashSet<string>(), default(string));
         do
         {
             using var response = await cluster.Nodes[0].Api.PostAsJsonAsync(path, body(after), cancellation);
@@ -123,11 +123,12 @@ internal sealed class Lookup(string name, string description, int summarizedWeek
                 throw new InvalidOperationException($"These subscriptions did not reply: {page.GetProperty("unanswered")}");
             }
 
-            events += page.GetProperty("events").GetArrayLength();
+            events.UnionWith(page.GetProperty("events").EnumerateArray()
+                .Select(e => $"{e.GetProperty("subscription")} {e.GetProperty("event_id")}"));
             after = page.GetProperty("next").GetString();
         }
         while (after is not null);
 
-        return (Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds, events);
+        return (Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds, events.Count);
     }
 }

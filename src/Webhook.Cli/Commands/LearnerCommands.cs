@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using Webhook.Domain;
 using static Webhook.Cli.JsonText;
 
 namespace Webhook.Cli;
@@ -26,11 +27,11 @@ internal static class LearnerCommands
         var find = LearnerFindCommand.Create();
         erase.SetAction(parsed =>
         {
-            Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : PrintErased;
             var (email, id) = learner.Read(parsed);
             var only = parsed.GetValue(subscription);
             var place = only is null ? "" : $" in {TerminalText.Escape(only)}";
             var (isComplete, count) = (true, 0);
+            var listed = new HashSet<(string Subscription, EventKey Event)>();
             return ApiConnection.RunAsync(
                 parsed,
                 async api =>
@@ -48,8 +49,7 @@ internal static class LearnerCommands
                     {
                         var page = await api.PostAsync(
                             "/v1/erasures", new { email, id, subscription = only, dry_run = parsed.GetValue(dryRun), after });
-                        print(page);
-                        count += page.GetProperty("events").GetArrayLength();
+                        Print(page);
                         isComplete &= page.GetProperty("unanswered").GetArrayLength() == 0;
                         after = page.GetProperty("next").GetString();
                     }
@@ -70,20 +70,39 @@ internal static class LearnerCommands
 
                     return default;
                 },
-                print,
+                Print,
                 _ => isComplete);
+
+            void Print(JsonElement page)
+            {
+                if (ApiConnection.PrintsJson(parsed))
+                {
+                    ConsoleOutput.Json(page);
+                    return;
+                }
+
+                // A page can repeat the events of earlier pages.
+                var events = page.GetProperty("events").EnumerateArray().Where(e => !listed.Contains(Identify(e))).ToList();
+                listed.UnionWith(events.Select(Identify));
+                count += events.Count;
+                PrintErased(events, page.GetProperty("unanswered"));
+            }
         });
         return new Command("learner", "Find or erase a learner's events") { ApiConnection.Output, find, erase };
     }
 
-    private static void PrintErased(JsonElement page)
+    private static (string, EventKey) Identify(JsonElement erased) => (
+        erased.GetProperty("subscription").GetString()!,
+        new EventKey(erased.GetProperty("event_id").GetString()!, erased.GetProperty("at").GetDateTimeOffset()));
+
+    private static void PrintErased(List<JsonElement> events, JsonElement unanswered)
     {
-        if (page.GetProperty("events").GetArrayLength() > 0)
+        if (events.Count > 0)
         {
-            JsonTable.Print(page.GetProperty("events").EnumerateArray(), ["subscription", "event_id", "state", "at", "probable"]);
+            JsonTable.Print(events, ["subscription", "event_id", "state", "at", "probable"]);
         }
 
-        if (page.GetProperty("unanswered") is var unanswered && unanswered.GetArrayLength() > 0)
+        if (unanswered.GetArrayLength() > 0)
         {
             Console.WriteLine(
                 $"The erasure may be incomplete. These subscriptions timed out or have corrupt records: {Text(unanswered)}. "

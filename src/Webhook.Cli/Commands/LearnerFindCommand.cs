@@ -49,10 +49,10 @@ internal static class LearnerFindCommand
                 var found = await FindAsync(api, parsed, parsed.GetValue(after));
                 for (var requests = 1; found.Next is { } next && requests < LearnerEvents.MaxRequests; requests++)
                 {
-                    found = found.Merge(await FindAsync(api, parsed, next), parsed.GetValue(limit));
+                    found = found.Merge(await FindAsync(api, parsed, next));
                 }
 
-                return JsonSerializer.SerializeToElement(found, Api);
+                return JsonSerializer.SerializeToElement(found.KeepNewest(parsed.GetValue(limit)), Api);
             },
             found => Print(
                 found, parsed.GetRequiredValue(CommandLine.Url), isContinued: parsed.GetValue(after) is not null,
@@ -70,7 +70,10 @@ internal static class LearnerFindCommand
                     subscription = parsed.GetValue(subscription),
                     since = parsed.GetValue(since),
                     until = parsed.GetValue(until),
-                    limit = parsed.GetValue(limit),
+                    // The node rejects a limit that is out of range.
+                    limit = parsed.GetValue(limit) is >= 1 and < LearnerEvents.MaxLimit
+                        ? LearnerEvents.MaxLimit
+                        : parsed.GetValue(limit),
                     after = cursor,
                 }));
     }

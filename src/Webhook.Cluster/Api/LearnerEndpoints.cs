@@ -29,7 +29,7 @@ internal static class LearnerEndpoints
             .WithDescription(
                 "Lists a learner's events by email address or id, including rejected and dropped events. With `subscription`, "
                     + "searches only that subscription, which is much faster. "
-                    + "Repeat the request with `next` as `after` until `next` is null.")
+                    + "Repeat the request with `next` as `after` until `next` is null. A page can repeat an event.")
             .Accepts<LearnerSearchBody>("application/json").Produces<LearnerEvents>()
             .ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
@@ -39,7 +39,7 @@ internal static class LearnerEndpoints
             .WithDescription(
                 "Erases all of a learner's events, including queued events, by email address or id. With `dry_run`, only lists "
                     + "them. With `subscription`, the learner's events in other subscriptions are neither searched nor erased. "
-                    + "Repeat the request with `next` as `after` until `next` is null.")
+                    + "Repeat the request with `next` as `after` until `next` is null. A page can repeat an event.")
             .Accepts<ErasureBody>("application/json").Produces<Erasure>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }

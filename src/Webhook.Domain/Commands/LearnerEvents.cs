@@ -14,6 +14,9 @@ public sealed record LearnerEvents(
 {
     public const int DefaultLimit = 100;
 
+    /// <summary>The limit of the CLI's and the dashboard's requests. An event that two pages omit would count twice.</summary>
+    internal const int MaxLimit = 1_000;
+
     /// <summary>How many requests the CLI and the dashboard make before they ask whether to continue.</summary>
     internal const int MaxRequests = 12;
 
@@ -24,22 +27,24 @@ public sealed record LearnerEvents(
     public string? Subscription { get; init; }
 
     /// <summary>Combines these events with those of the next request.</summary>
-    internal LearnerEvents Merge(LearnerEvents next, int limit)
+    internal LearnerEvents Merge(LearnerEvents next)
     {
         // Events that reuse an id differ in their sequence numbers, but a request may not have seen a number.
         var listed = next.Events.ToLookup(e => (e.Subscription, e.EventId, e.Rejection), e => e.Number);
         var events = next.Events
             .Concat(Events.Where(e =>
-                !listed[(e.Subscription, e.EventId, e.Rejection)].Any(n => n is null || e.Number is null || n == e.Number)))
-            .ToList();
+                !listed[(e.Subscription, e.EventId, e.Rejection)].Any(n => n is null || e.Number is null || n == e.Number)));
         return next with
         {
-            Events = [.. events.OrderByDescending(e => e.At).Take(limit)],
-            Omitted = Omitted + next.Omitted + Math.Max(0, events.Count - limit),
+            Events = [.. events.OrderByDescending(e => e.At)],
+            Omitted = Omitted + next.Omitted,
             Subscriptions = Subscriptions + next.Subscriptions,
             Unanswered = [.. Unanswered.Union(next.Unanswered)],
         };
     }
+
+    internal LearnerEvents KeepNewest(int limit) =>
+        this with { Events = [.. Events.Take(limit)], Omitted = Omitted + Math.Max(0, Events.Count - limit) };
 }
 
 /// <summary>One of a learner's events. If a later response lists it again, that entry replaces this one.</summary>

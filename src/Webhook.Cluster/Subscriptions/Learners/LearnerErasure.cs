@@ -272,7 +272,8 @@ internal sealed class LearnerErasure(
                 found.HasGaps = true;
             }
 
-            (found.LastRead, found.IsCut) = (reached, IsSearchOver(startedAt));
+            found.IsCut = reached > found.LastRead && IsSearchOver(startedAt);
+            found.LastRead = reached;
             if (found.IsCut)
             {
                 return;

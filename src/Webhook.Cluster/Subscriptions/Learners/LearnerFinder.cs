@@ -65,8 +65,8 @@ internal sealed class LearnerFinder(
                 (var events, reached, var isAnswered) = await SearchSubscriptionAsync(
                     search, subscription, id == position.SubscriptionId ? position.Record : 0, cancellation);
                 var inRange = events.Where(e => !(e.At < query.Since) && !(e.At >= query.Until));
-                result = result.Merge(
-                    result with { Events = [.. inRange], Omitted = 0, Unanswered = isAnswered ? [] : [id] }, query.Limit);
+                var more = result with { Events = [.. inRange], Omitted = 0, Unanswered = isAnswered ? [] : [id] };
+                result = result.Merge(more).KeepNewest(query.Limit);
             }
 
             searched += reached is null ? 1 : 0;
@@ -134,6 +134,11 @@ internal sealed class LearnerFinder(
                 catch (SerializationException)
                 {
                     isAnswered = false;
+                }
+
+                if (reached == read)
+                {
+                    continue;
                 }
 
                 read = reached;

@@ -53,38 +53,38 @@ internal sealed class LearnerJournal(Database database, JournalReader journal, i
     /// Streams a subscription's records after <paramref name="after"/> that <paramref name="trails"/> needs, oldest first. The
     /// caller must add each row before it takes the next. A step without a row only reports how far the search has come.
     /// </summary>
+    /// <remarks>
+    /// A step that does not advance has an earlier record, which a sweep may have changed. The caller must not stop there: the
+    /// next rows can have the payloads that rule out a summary's hash match.
+    /// </remarks>
     public async IAsyncEnumerable<(long Reached, JournalRow? Row)> ReadAsync(
         string id, long after, LearnerTrails trails, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var read = after;
+        var scan = new ForwardScan(journal, Candidates(new(1, long.MaxValue), afterHashMatch: true), trails.SeenSummaries)
+        {
+            Reached = after,
+        };
         await foreach (var row in FollowAsync())
         {
-            yield return (read, row);
+            yield return (scan.Reached, row);
         }
 
         while (true)
         {
             var range = await journal.GetWindowAsync(
-                id, new RecordRange(read + 1, long.MaxValue), window, descending: false, cancellation);
+                id, new RecordRange(scan.Reached + 1, long.MaxValue), window, descending: false, cancellation);
             var afterHashMatch = trails.HasHashMatches;
-            var query = new JournalQuery(id, range.First, range.Last)
+            await foreach (var step in scan.ReadAsync(Candidates(range, afterHashMatch), cancellation))
             {
-                Where = trails.Records.Candidates(afterHashMatch),
-                Paging = Paging.BySize,
-            };
-            await foreach (var candidate in journal.ReadAsync(query, cancellation).Where(row => row.SequenceNumber > read))
-            {
-                read = candidate.SequenceNumber;
-                yield return (read, candidate);
-                await foreach (var row in FollowAsync())
+                await foreach (var row in step.ToAsyncEnumerable().Concat(FollowAsync()))
                 {
-                    yield return (read, row);
+                    yield return (scan.Reached, row);
                 }
 
                 if (trails.HasHashMatches != afterHashMatch)
                 {
                     // The rest of the window needs the wider selection.
-                    range = range with { Last = read };
+                    range = range with { Last = scan.Reached };
                     break;
                 }
             }
@@ -94,12 +94,15 @@ internal sealed class LearnerJournal(Database database, JournalReader journal, i
                 yield break;
             }
 
-            if (range.Last > read)
+            if (range.Last > scan.Reached)
             {
-                read = range.Last;
-                yield return (read, null);
+                scan.Reached = range.Last;
+                yield return (scan.Reached, null);
             }
         }
+
+        JournalQuery Candidates(RecordRange range, bool afterHashMatch) =>
+            new(id, range.First, range.Last) { Where = trails.Records.Candidates(afterHashMatch), Paging = Paging.BySize };
 
         // Attempts do not mention the learner, so every record is read while one of the learner's events is queued.
         async IAsyncEnumerable<JournalRow> FollowAsync()
@@ -109,11 +112,14 @@ internal sealed class LearnerJournal(Database database, JournalReader journal, i
                 yield break;
             }
 
-            var query = new JournalQuery(id, read + 1, long.MaxValue, JournalRecords.WithPersonalData) { Paging = Following };
-            await foreach (var row in journal.ReadAsync(query, cancellation))
+            var query = new JournalQuery(id, scan.Reached + 1, long.MaxValue, JournalRecords.WithPersonalData);
+            await foreach (var step in scan.ReadAsync(query with { Paging = Following }, cancellation))
             {
-                read = row.SequenceNumber;
-                yield return row;
+                foreach (var row in step)
+                {
+                    yield return row;
+                }
+
                 if (!trails.HasQueuedEvents)
                 {
                     yield break;

@@ -31,6 +31,9 @@ internal sealed class LearnerTrails(LearnerRecords records)
 
     public IReadOnlyCollection<LearnerMatch> Matches => _matches.Values;
 
+    /// <summary>The summaries that have been added, so that a continued scan repeats only those that have changed.</summary>
+    public HashSet<SummaryVersion> SeenSummaries { get; } = [];
+
     public bool HasOpenEvents => _open.Count > 0;
 
     public bool HasQueuedEvents => _queued.Count > 0;

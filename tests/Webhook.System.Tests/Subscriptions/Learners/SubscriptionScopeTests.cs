@@ -56,7 +56,7 @@ public sealed class SubscriptionScopeTests(OwnNode own) : IClassFixture<OwnNode>
         Assert.NotNull(found.Next);
         while (found.Next is { } next)
         {
-            found = found.Merge((await finder.FindAsync(query, ScanPosition.Parse(next), default)).Value!, query.Limit);
+            found = found.Merge((await finder.FindAsync(query, ScanPosition.Parse(next), default)).Value!);
         }
 
         Assert.Equal(1, found.Subscriptions);

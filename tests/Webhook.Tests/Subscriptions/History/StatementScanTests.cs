@@ -96,6 +96,21 @@ public sealed class StatementScanTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_sweep_during_the_download_loses_no_line_behind_an_older_queued_event()
+    {
+        // The queued event keeps the watermark low, so the missing events leave no gap.
+        _journal.Accept(1);
+        for (var i = 0; i < 50; i++)
+        {
+            _journal.Deliver(_journal.Accept(1));
+        }
+
+        _journal.Now = Day(5);
+        var lines = await _journal.ReadStatementAsync(Day(0), Day(5), afterFirstLine: _journal.SweepAsync);
+        Assert.Equal(["1 undelivered", .. Enumerable.Range(2, 50).Select(number => $"{number} delivered")], Format(lines));
+    }
+
+    [Fact]
     public async Task Summaries_that_0_5_0_stored_out_of_order_are_read()
     {
         // Event 1 was parked until day 30. Its record became the summary of that day, ahead of the older ones.

@@ -104,7 +104,7 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
         Assert.Empty(pages.OtherCauses);
         while (pages.Next is { } next)
         {
-            pages = pages.Merge((await hurried.FindAsync(query, ScanPosition.Parse(next), default)).Value!, query.Limit);
+            pages = pages.Merge((await hurried.FindAsync(query, ScanPosition.Parse(next), default)).Value!);
         }
 
         Assert.Equal(3, pages.Subscriptions);

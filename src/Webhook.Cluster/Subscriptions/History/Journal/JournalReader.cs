@@ -3,6 +3,7 @@ using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
@@ -21,6 +22,17 @@ public sealed class JournalReader(Database database, int pageSize = 100)
 
     /// <summary>The tolerated clock skew between nodes that wrote consecutive records.</summary>
     internal static readonly TimeSpan ClockMargin = TimeSpan.FromHours(1);
+
+    /// <summary>The manifests that a sweep can leave among its summaries, unless the record also has deliveries.</summary>
+    private static readonly string[] KeptBySweeps =
+    [
+        JournalRecords.EventAccepted, JournalRecords.NumberedEventAccepted, JournalRecords.EventsAccepted,
+        JournalRecords.Deleted, .. JournalRecords.Replays,
+    ];
+
+    private static readonly byte[] DeliveriesField = [.. "\"deliveries\":"u8];
+
+    private static readonly byte[] HeaderEnd = [.. "\n"u8];
 
     public IAsyncEnumerable<JournalRow> ReadAsync(JournalQuery query, CancellationToken cancellationToken = default) =>
         PagesAsync(query, cancellationToken).SelectMany(page => page.Rows);
@@ -136,6 +148,30 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         return firstLater - 1;
     }
 
+    /// <summary>
+    /// Returns the summaries in <paramref name="range"/> into which a sweep may have moved events from later records, newest
+    /// first. That is the last summary and, if the sweep had to put it before the records of held events, the one before it.
+    /// Sweeps work oldest first, so there are none before a record that a sweep would have deleted.
+    /// </summary>
+    internal async Task<List<SummaryVersion>> GetLastSummariesAsync(
+        string subscriptionId, RecordRange range, CancellationToken cancellationToken)
+    {
+        var (from, to) = range;
+        var last = await database.ReadAsync(
+            connection => RecordsOf(connection, subscriptionId)
+                .Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to && !r.Deleted)
+                .Where(r => !KeptBySweeps.Contains(r.Manifest)
+                    || (r.Manifest == JournalRecords.EventsAccepted
+                        && PositionOf(r.Message, DeliveriesField).Between(1, PositionOf(r.Message, HeaderEnd))))
+                .OrderByDescending(r => r.SequenceNumber)
+                .Take(2)
+                .Select(r => new { r.SequenceNumber, r.Manifest, Bytes = SizeOf(r.Message) })
+                .ToListAsync(cancellationToken),
+            cancellationToken);
+        var summaries = last.TakeWhile(r => JournalRecords.Summaries.Contains(r.Manifest));
+        return [.. summaries.Select(r => new SummaryVersion(r.SequenceNumber, r.Bytes))];
+    }
+
     /// <summary>Returns the existing records with the given record numbers. Pass at most one page of numbers.</summary>
     public Task<IReadOnlyList<JournalRow>> RowsAsync(
         string subscriptionId, IReadOnlyCollection<long> numbers, CancellationToken cancellationToken = default) =>
@@ -238,6 +274,9 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     [Sql.Expression(ProviderName.PostgreSQL, "position({1} in {0})", ServerSideOnly = true)]
     internal static int PositionOf(byte[] bytes, byte[] part) =>
         throw new NotSupportedException("This function runs only in the database.");
+
+    [Sql.Expression("length({0})", ServerSideOnly = true)]
+    private static int SizeOf(byte[] bytes) => throw new NotSupportedException("This function runs only in the database.");
 }
 
 /// <summary>A raw journal record. <paramref name="SequenceNumber"/> is its record number, starting at 1.</summary>

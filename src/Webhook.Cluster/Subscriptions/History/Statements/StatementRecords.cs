@@ -13,13 +13,11 @@ internal sealed class StatementRecords(JournalReader journal, StatementScope sco
     public FollowUpScan FollowUps { get; } = new(journal, scope.SubscriptionId, scope.Start);
 
     public IAsyncEnumerable<JournalRow> ReadAsync(long from, long to, bool descending, CancellationToken cancellation) =>
-        journal.ReadAsync(
-            new(scope.SubscriptionId, from, to, JournalRecords.WithSummaries) { Descending = descending, Paging = Paging.BySize },
-            cancellation);
+        journal.ReadAsync(Query(from, to) with { Descending = descending }, cancellation);
 
     /// <summary>
     /// Streams the records that can concern an event in the statement's time range, oldest first. After that range, these are
-    /// only the follow-ups and the records shortly after them.
+    /// only the follow-ups and the records shortly after them. A summary that a sweep changes meanwhile is repeated.
     /// </summary>
     /// <param name="from">The first record to read.</param>
     /// <param name="erased">The events whose ids are left out.</param>
@@ -30,12 +28,20 @@ internal sealed class StatementRecords(JournalReader journal, StatementScope sco
     {
         var followUps = new Queue<RecordRange>(await FollowUps.GetRangesAsync(from, cancellation));
         var lastQueuedAt = scope.Until;
+        var summaries = new JournalQuery(scope.SubscriptionId, scope.CreationRecord, long.MaxValue, JournalRecords.Summaries);
         long? next = from;
         while (next is { } first)
         {
             next = null;
-            await foreach (var row in ReadAsync(first, long.MaxValue, descending: false, cancellation))
+            var scan = new ForwardScan(journal, summaries, seen: []) { Reached = first - 1 };
+            await foreach (var step in scan.ReadAsync(Query(first, long.MaxValue), cancellation))
             {
+                foreach (var earlier in step.SkipLast(1))
+                {
+                    yield return (earlier, RecordSummaries.From(earlier, erased, withLearners: false));
+                }
+
+                var row = step[^1];
                 var record = RecordSummaries.From(row, erased, withLearners: false);
                 yield return (row, record);
 
@@ -57,22 +63,28 @@ internal sealed class StatementRecords(JournalReader journal, StatementScope sco
                 }
 
                 // A sweep may have moved the follow-up into the summary before it.
-                next = await FindLastOutcomeAsync(row.SequenceNumber + 1, ahead.First, cancellation);
-                if (next is not null)
+                if (await FindLastOutcomeAsync(scan.Reached + 1, ahead.First, cancellation) is { } target)
                 {
+                    next = target.SequenceNumber;
+                    if (JournalRecords.Summaries.Contains(target.Manifest))
+                    {
+                        // No sweep moves an event past an existing summary.
+                        summaries = summaries with { From = target.SequenceNumber };
+                    }
+
                     break;
                 }
             }
         }
     }
 
-    /// <summary>Returns the last record in a range that has a delivered or filtered event; null if there is none.</summary>
-    public async Task<long?> FindLastOutcomeAsync(long from, long to, CancellationToken cancellation)
-    {
-        var found = await ReadAsync(from, to, descending: true, cancellation)
-            .FirstOrDefaultAsync(row => HasOutcomes(RecordSummaries.From(row, withLearners: false)), cancellation);
-        return found?.SequenceNumber;
-    }
+    private JournalQuery Query(long from, long to) =>
+        new(scope.SubscriptionId, from, to, JournalRecords.WithSummaries) { Paging = Paging.BySize };
 
-    public static bool HasOutcomes(RecordSummaries record) => record.Events.Any(e => e.Outcome is not null);
+    /// <summary>Returns the last record in a range that has a delivered or filtered event; null if there is none.</summary>
+    private ValueTask<JournalRow?> FindLastOutcomeAsync(long from, long to, CancellationToken cancellation) =>
+        ReadAsync(from, to, descending: true, cancellation)
+            .FirstOrDefaultAsync(row => HasOutcomes(RecordSummaries.From(row, withLearners: false)), cancellation);
+
+    private static bool HasOutcomes(RecordSummaries record) => record.Events.Any(e => e.Outcome is not null);
 }

@@ -96,12 +96,11 @@ internal sealed class StatementScan(JournalReader journal, StatementScope scope)
         }
 
         var erased = await _records.FollowUps.FindRemovedAsync(first, cancellation);
-        var (last, recordsAfter) = (first, 0);
+        var recordsAfter = 0;
         HashSet<long>? awaited = null;
         Dictionary<long, DateTimeOffset>? replayed = null;
         await foreach (var (row, record) in _records.ReadRelevantAsync(first, erased, () => builder.HasPassedRange, cancellation))
         {
-            last = row.SequenceNumber;
             if (replayed is null && record.Events.Any(IsFilteredInRange))
             {
                 replayed = await FindDeliveriesOfFilteredAsync(row.SequenceNumber, cancellation);
@@ -128,43 +127,9 @@ internal sealed class StatementScan(JournalReader journal, StatementScope scope)
             }
         }
 
-        // Reread the summaries before reporting an event as removed: a concurrent retention sweep may have moved the event into a
-        // summary that this scan had already passed.
-        if (builder.RemainingLines().Exists(line => line.State == StatementLine.Removed))
-        {
-            await foreach (var entry in RereadSummariesAsync(first, last, cancellation))
-            {
-                if (builder.Add(entry) is { } line)
-                {
-                    yield return line;
-                }
-            }
-        }
-
         foreach (var line in builder.RemainingLines())
         {
             yield return line;
-        }
-    }
-
-    /// <summary>Streams the entries of the summaries that now cover the records which the scan has passed.</summary>
-    private async IAsyncEnumerable<EventSummary> RereadSummariesAsync(
-        long first, long last, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        var from = await _records.FindLastOutcomeAsync(scope.CreationRecord, first, cancellation) ?? first;
-        await foreach (var (row, record) in _records.ReadRelevantAsync(from, erased: null, maySkip: () => true, cancellation))
-        {
-            var isSummary = JournalRecords.Summaries.Contains(row.Manifest);
-            // Sweeps work oldest first, so no summary follows a record that still has its outcomes.
-            if (row.SequenceNumber > last || (!isSummary && StatementRecords.HasOutcomes(record)))
-            {
-                yield break;
-            }
-
-            foreach (var entry in isSummary ? record.Events : [])
-            {
-                yield return entry;
-            }
         }
     }
 

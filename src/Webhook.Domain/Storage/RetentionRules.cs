@@ -28,7 +28,7 @@ public static class RetentionRules
             EventDropped e when before.Held.Find(e.EventId) is { } held => [Stored(held)],
             SubscriptionCreated when before.Held.Count > 0 =>
             [
-                .. before.Held.Queued.Values.Concat(before.Held.Parked.Values).Select(Stored),
+                .. before.Held.Queued.Values.Concat(before.Held.Parked.Values).Select(WithResponses),
             ],
             _ => [],
         };
@@ -71,4 +71,11 @@ public static class RetentionRules
             : $", so those from before {TimeText.Utc(now - retention)} may already have expired.");
 
     private static StoredPayload Stored(QueuedEvent held) => new(held.EventId, held.PayloadRecord);
+
+    /// <summary>
+    /// Unlike a drop, a discard leaves no hash by which an erasure could find the event's responses, so they are deleted too.
+    /// A replayed event is erased by its id anyway, because version 0.3.0 wrote replays without the acceptance time.
+    /// </summary>
+    private static StoredPayload WithResponses(QueuedEvent held) =>
+        held.IsReplayed ? Stored(held) : new(held.EventId, StoredPayload.Everywhere) { At = held.AcceptedAt };
 }

@@ -289,8 +289,8 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     }
 
     /// <summary>
-    /// Erases events from all records that the snapshot covers, oldest first. Any record may contain a copy of the payload, or
-    /// a response that echoes it.
+    /// Erases events from all records that the snapshot covers. Any record may contain a copy of the payload, or a response that
+    /// echoes it. Failed attempts go first: once the payloads are gone, a concurrent erasure finds nothing to wait for.
     /// </summary>
     private async Task EraseAsync(PayloadDeletion deletion, HashSet<EventKey> events)
     {
@@ -298,6 +298,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
         var ids = keys.Select(group => group.Key).ToList();
         var filter = RecordFilter.ForEvents(ids);
         RemovedEvents? removed = null;
+        var remaining = new List<long>();
         await foreach (var row in _journal.ReadAsync(EventMentions.Query(deletion.SubscriptionId, deletion.UpTo, ids)))
         {
             if (!filter.MayMatch(row) || TryRead(row) is not { } record)
@@ -315,18 +316,33 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
                 }
             }
 
-            if (!ReferenceEquals(Redact(record), record))
+            if (ReferenceEquals(Redact(record, row.SequenceNumber), record))
             {
-                await database
-                    .WriteAsync(connection => RewriteAsync(connection, deletion.SubscriptionId, row.SequenceNumber, Redact));
+                continue;
             }
 
-            // Keep the payload of an event that was accepted again after the erasure. The next journal write may also require
-            // that record as its predecessor.
-            SubscriptionEvent? Redact(SubscriptionEvent record) => PayloadRemoval.Erase(
-                record,
-                e => keys[e.EventId].Any(e.Matches) && deletion.Held.Find(e.EventId)?.PayloadRecord != row.SequenceNumber);
+            if (record is EventRefused or AttemptFailed or TransformationFailed)
+            {
+                await RedactAsync(row.SequenceNumber);
+            }
+            else
+            {
+                remaining.Add(row.SequenceNumber);
+            }
         }
+
+        foreach (var number in remaining)
+        {
+            await RedactAsync(number);
+        }
+
+        Task RedactAsync(long number) => database.WriteAsync(
+            connection => RewriteAsync(connection, deletion.SubscriptionId, number, record => Redact(record, number)));
+
+        // Keep the payload of an event that was accepted again after the erasure. The next journal write may also require that
+        // record as its predecessor.
+        SubscriptionEvent? Redact(SubscriptionEvent record, long number) => PayloadRemoval.Erase(
+            record, e => keys[e.EventId].Any(e.Matches) && deletion.Held.Find(e.EventId)?.PayloadRecord != number);
     }
 
     /// <summary>

@@ -43,6 +43,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     /// <summary>How long one request may scan the journal.</summary>
     internal TimeSpan SearchTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a lookup by id waits for other searches.</summary>
+    internal TimeSpan MaxLookupWait { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>
     /// Lists delivered events by their latest delivery and filtered events by their acceptance, newest first, as far as the
     /// filter's state includes them. A replayed event is omitted until it is delivered again.
@@ -200,7 +203,17 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             return await lookup.FindAsync(references, cancellation);
         }
 
-        return await SearchAsync(lookup.SubscriptionId, () => lookup.FindAsync(references, cancellation), cancellation);
+        using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        waiting.CancelAfter(MaxLookupWait);
+        try
+        {
+            return await SearchAsync(lookup.SubscriptionId, () => lookup.FindAsync(references, cancellation), waiting.Token);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            lookup.GiveUp();
+            return [];
+        }
     }
 
     internal async Task<T> SearchAsync<T>(string subscriptionId, Func<Task<T>> search, CancellationToken cancellation)

@@ -50,6 +50,9 @@ internal sealed class EventLookup
     /// <summary>Whether the time limit left records unread. An event that was not found may then still exist.</summary>
     public bool StoppedEarly => _scan.StoppedEarly;
 
+    /// <summary>Records that the search was not run, so that no event is reported as unknown.</summary>
+    public void GiveUp() => _scan.StoppedEarly = true;
+
     public static async Task<EventLookup> CreateAsync(
         JournalReader journal, string id, GenerationStart start, TimeSpan timeLimit, CancellationToken cancellation) =>
         new(journal, id, start, (await journal.GetBoundsAsync(id, start.Sequence, cancellation)).Highest, timeLimit);

@@ -1,4 +1,7 @@
+using System.Diagnostics;
+using LinqToDB.Data;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.History;
@@ -47,5 +50,45 @@ public sealed class SearchTurnTests
             "busy", () => history.FindAsync(lookup, ["#1"], default).WaitAsync(Timeout), default);
 
         Assert.Equal("e1", found["#1"].EventId);
+    }
+
+    [Fact]
+    public async Task A_lookup_by_id_that_gets_no_turn_gives_up_and_says_so()
+    {
+        using var folder = new TempFolder();
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, folder);
+        var history = new EventHistory(new JournalReader(database)) { MaxLookupWait = TimeSpan.FromMilliseconds(1) };
+        var lookup = await history.LookupAsync("busy", new(1), default);
+
+        var found = await history.SearchAsync(
+            "busy", () => history.FindAsync(lookup, ["e1"], default).WaitAsync(Timeout), default);
+
+        Assert.Empty(found);
+        Assert.True(lookup.StoppedEarly);
+    }
+
+    [Fact]
+    public async Task The_time_limit_of_a_scan_starts_with_its_first_window()
+    {
+        using var folder = new TempFolder();
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, folder);
+        await database.WriteAsync(connection => connection.ExecuteAsync("""
+            WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 60000)
+            INSERT INTO journal (persistence_id, sequence_number, created, deleted, manifest, message)
+            SELECT 'subscription-busy', n, 0, 0, 'an1', x'' FROM numbers
+            """));
+        var journal = new JournalReader(database);
+        var all = new RecordRange(1, 60_000);
+        var withoutTime = new JournalScan(journal, "busy", TimeSpan.Zero);
+        await withoutTime.WindowsAsync(all, descending: true, default).CountAsync();
+        Assert.True(withoutTime.StoppedEarly);
+
+        var limit = TimeSpan.FromSeconds(2);
+        var scan = new JournalScan(journal, "busy", limit);
+        var waiting = Stopwatch.StartNew();
+        await Eventually.TrueAsync(() => waiting.Elapsed > limit, "the scan has waited for longer than its limit");
+        var last = await scan.WindowsAsync(all, descending: true, default).LastAsync();
+
+        Assert.Equal((1L, false), (last.First, scan.StoppedEarly));
     }
 }

@@ -15,23 +15,25 @@ internal sealed class JournalScan(JournalReader journal, string subscriptionId, 
     /// <summary>A request may always scan this many windows, so that a busy node still finds recent events.</summary>
     private const int MinFullWindows = 3;
 
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    /// <summary>Set by the first scan, so that waiting for the subscription's turn uses up no time.</summary>
+    private long? _startedAt;
     private int _fullWindows;
 
     /// <summary>Whether a scan stopped at the time limit, leaving records unread.</summary>
-    public bool StoppedEarly { get; private set; }
+    public bool StoppedEarly { get; set; }
 
     /// <summary>Splits a range into windows of growing size, each small enough for one statement.</summary>
     public async IAsyncEnumerable<RecordRange> WindowsAsync(
         RecordRange range, bool descending, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        _startedAt ??= Stopwatch.GetTimestamp();
         var size = FirstWindow;
         while (range.First <= range.Last)
         {
             if (size == JournalReader.Window
                 && range.Last - range.First >= size
                 && ++_fullWindows > MinFullWindows
-                && Stopwatch.GetElapsedTime(_startedAt) > timeLimit)
+                && Stopwatch.GetElapsedTime(_startedAt.Value) > timeLimit)
             {
                 StoppedEarly = true;
                 yield break;

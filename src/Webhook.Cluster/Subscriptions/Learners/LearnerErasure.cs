@@ -208,12 +208,12 @@ internal sealed class LearnerErasure(
         if (!found.IsCut)
         {
             // An event may have been delivered or dropped after its records were read.
-            var readBeforeAsking = found.LastRead;
+            var checkedUntil = held.CoversUntil(found.LastRead);
             await SearchJournalAsync(found, startedAt, cancellation);
-            found.CheckedUntil = found.IsCut ? 0 : readBeforeAsking;
+            found.CheckedUntil = found.IsCut ? 0 : checkedUntil;
         }
 
-        held.ForEach(found.Trails.AddHeld);
+        held.Events.ForEach(found.Trails.AddHeld);
         return true;
     }
 

@@ -94,22 +94,21 @@ internal sealed class LearnerFinder(
         var (isAnswered, isCut) = (true, false);
         await ReadAsync();
 
-        var readBeforeAsking = read;
+        HeldByLearner? held = null;
         SubscriptionView? subscription = null;
-        GenerationStart? start = null;
         if (trails.Matches.Count > 0 || scanned.MustAsk)
         {
-            var held = await scan.HeldAsync(id, search.Query.Learner, cancellation);
-            held?.ForEach(trails.AddHeld);
+            held = await scan.HeldAsync(id, search.Query.Learner, cancellation);
+            held?.Events.ForEach(trails.AddHeld);
             if (held is not null && trails.Matches.Count > 0)
             {
                 subscription = (await client.AskAsync(new GetSubscription(id), cancellation)).Value;
-                start = (await client.AskAsync(new GetGenerationStart(id), cancellation)).Value;
             }
 
-            isAnswered &= held is not null && (trails.Matches.Count == 0 || (subscription is not null && start is not null));
+            isAnswered &= held is not null && (trails.Matches.Count == 0 || subscription is not null);
         }
 
+        var checkedUntil = held?.CoversUntil(read) ?? 0;
         if (trails.HasOpenEvents && isAnswered && !isCut)
         {
             // An event may have been delivered after its records were read.
@@ -117,7 +116,7 @@ internal sealed class LearnerFinder(
         }
 
         var results = new LearnerResults(id, trails, policy, clock.GetUtcNow());
-        var events = results.Describe(subscription, start?.Sequence ?? 1, isAnswered && !isCut ? readBeforeAsking : 0);
+        var events = results.Describe(subscription, held?.Start.Sequence ?? 1, isAnswered && !isCut ? checkedUntil : 0);
         return (events.Concat(results.Describe(rejected)), isCut ? read : null, isAnswered);
 
         async Task ReadAsync()

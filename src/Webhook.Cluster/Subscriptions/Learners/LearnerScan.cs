@@ -90,8 +90,13 @@ internal sealed class LearnerScan(
     }
 
     /// <summary>Returns the learner's queued and parked events; null if the subscription did not reply.</summary>
-    public async Task<List<EventView>?> HeldAsync(string id, LearnerKey learner, CancellationToken cancellation)
+    public async Task<HeldByLearner?> HeldAsync(string id, LearnerKey learner, CancellationToken cancellation)
     {
+        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not { Value: { } start })
+        {
+            return null;
+        }
+
         var events = new List<EventView>();
         foreach (var isParked in new[] { false, true })
         {
@@ -105,7 +110,7 @@ internal sealed class LearnerScan(
             events.AddRange(reply.Value.Events);
         }
 
-        return events;
+        return new HeldByLearner(events, start);
     }
 
     private async Task<HashSet<string>> WithParkedAsync(CancellationToken cancellation)
@@ -121,6 +126,16 @@ internal sealed class LearnerScan(
 
         return ids;
     }
+}
+
+/// <summary>A learner's queued and parked events, and the subscription's position just before it listed them.</summary>
+internal sealed record HeldByLearner(List<EventView> Events, GenerationStart Start)
+{
+    /// <summary>
+    /// The last record up to <paramref name="read"/> that the list accounts for. The journal can show an event before its
+    /// subscription has learned that the write succeeded.
+    /// </summary>
+    public long CoversUntil(long read) => Math.Min(read, Start.Latest ?? read);
 }
 
 /// <summary>One subscription in the search for a learner.</summary>

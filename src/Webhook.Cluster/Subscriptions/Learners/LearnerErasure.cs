@@ -152,36 +152,55 @@ internal sealed class LearnerErasure(
     private async Task<Progress> EraseAsync(
         Findings found, Func<ErasedBacklog, Task> audit, long startedAt, CancellationToken cancellation)
     {
-        var id = found.SubscriptionId;
-        var (_, latest) = await journal.GetBoundsAsync(id, 1, cancellation);
         var progress = Progress.Unanswered;
         try
         {
-            progress = await TryEraseAsync(id, found.Learner, found.Keys.Chunk(EraseBatchSize), startedAt, cancellation)
-                ? Progress.Done
-                : await IsRecordedAsync(found, latest, cancellation) ? Progress.Deleting : Progress.Unanswered;
-            return progress;
+            progress = await EraseKeysAsync(found, [.. found.Keys], startedAt, cancellation);
+            if (progress == Progress.Unanswered || found.IsCut)
+            {
+                return progress;
+            }
+
+            var drops = await FindLateDropsAsync(found, cancellation);
+            return drops.Count == 0 ? progress : await EraseKeysAsync(found, drops, startedAt, cancellation);
         }
         finally
         {
             if (found.HeldNumbers is { Count: > 0 } numbers)
             {
-                await audit(new ErasedBacklog(id, numbers, IsConfirmed: progress != Progress.Unanswered));
+                await audit(new ErasedBacklog(found.SubscriptionId, numbers, IsConfirmed: progress != Progress.Unanswered));
             }
         }
     }
 
-    /// <summary>Once an erasure is recorded, the subscription completes it even after a crash.</summary>
-    private async Task<bool> IsRecordedAsync(Findings found, long after, CancellationToken cancellation)
+    /// <summary>An event that was dropped after the search has left the learner's hash in a record with another key.</summary>
+    private ValueTask<List<EventKey>> FindLateDropsAsync(Findings found, CancellationToken cancellation) =>
+        journal
+            .ReadAsync(new(found.SubscriptionId, found.LastRead + 1, long.MaxValue, [JournalRecords.EventDropped]), cancellation)
+            .SelectMany(HistoryEntry.In)
+            .Where(drop => found.Trails.Find(drop.EventId) is not null && found.Trails.Records.Matches(drop))
+            .Select(drop => new EventKey(drop.EventId, drop.WrittenAt))
+            .ToListAsync(cancellation);
+
+    private async Task<Progress> EraseKeysAsync(
+        Findings found, List<EventKey> keys, long startedAt, CancellationToken cancellation)
     {
-        var unrecorded = found.Keys.ToHashSet();
+        var id = found.SubscriptionId;
+        var (_, latest) = await journal.GetBoundsAsync(id, 1, cancellation);
+        if (await TryEraseAsync(id, found.Learner, keys.Chunk(EraseBatchSize), startedAt, cancellation))
+        {
+            return Progress.Done;
+        }
+
+        // Once an erasure is recorded, the subscription completes it even after a crash.
+        var unrecorded = keys.ToHashSet();
         await foreach (var row in journal.ReadAsync(
-            new(found.SubscriptionId, after + 1, long.MaxValue, [JournalRecords.EventsErased]) { IsSparse = true }, cancellation))
+            new(id, latest + 1, long.MaxValue, [JournalRecords.EventsErased]) { IsSparse = true }, cancellation))
         {
             unrecorded.ExceptWith(RemovedEvents.KeysIn(ReadParts(row)[0]));
         }
 
-        return unrecorded.Count == 0;
+        return unrecorded.Count == 0 ? Progress.Deleting : Progress.Unanswered;
     }
 
     /// <summary>

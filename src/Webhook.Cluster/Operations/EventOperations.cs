@@ -104,12 +104,12 @@ internal sealed class EventOperations(
         var dropper = new EventDropper(client, id);
         return runner.RunAsync(
             caller, Operation.Drop with { Detail = reference, ListDiscarded = dropper.ListDropped }, id,
-            () => dropper.DropAsync(reference, cancellation));
+            () => dropper.DropAsync(reference, onlyIfParked: false, cancellation));
     }
 
     public Task<Result<EventsDropped>> DropManyAsync(
         Caller caller, string id, IReadOnlyList<string> references, CancellationToken cancellation) =>
-        RunDropAsync(caller, id, dropper => dropper.DropManyAsync(references, cancellation));
+        RunDropAsync(caller, id, dropper => dropper.DropManyAsync(references, onlyIfParked: false, cancellation));
 
     public Task<Result<List<string>>> ListParkedIdsAsync(Caller caller, OperationTarget target, CancellationToken cancellation) =>
         ViewAsync(caller, target, () => new EventDropper(client, target.Id).ListParkedAsync(cancellation));

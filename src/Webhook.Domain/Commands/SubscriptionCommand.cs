@@ -92,7 +92,12 @@ public sealed record ReplayDeliveredEvent(string SubscriptionId, string EventId,
 
 /// <summary>Permanently drops a queued or parked event. The reply is the event's last state.</summary>
 public sealed record DropEvent(string SubscriptionId, string EventId)
-    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<EventView>;
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<EventView>
+{
+    /// <summary>Whether to keep the event if a replay has queued it. Nodes older than 0.18.0 ignore this.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OnlyIfParked { get; init; }
+}
 
 /// <summary>
 /// Erases a learner's events in any state, including all copies of their payloads and the endpoint's responses. The reply follows

@@ -110,6 +110,11 @@ internal static class ReplayRules
             return rejected;
         }
 
+        if (command.OnlyIfParked && !state.Held.IsParked(command.EventId))
+        {
+            return Decision.Rejected(CommandError.NotFound, "event", "No parked event has this id.");
+        }
+
         return state.Held.Find(command.EventId) is { } held
             ? new Decision(
                 [new EventDropped(command.EventId, now) { Learner = LearnerHash.FromPayload(held.Payload) }],

@@ -65,6 +65,10 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void A_drop_carries_whether_the_event_must_be_parked() =>
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new DropEvent(Id, "event-1") { OnlyIfParked = true }, "parked");
+
+    [Fact]
     public void A_resume_carries_whether_a_customer_requested_it()
     {
         var resume = new ResumeSubscription(Id) { ByCustomer = true };

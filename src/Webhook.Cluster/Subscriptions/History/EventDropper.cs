@@ -17,7 +17,7 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
     public string? ListDropped() => DiscardedEvents.Describe(_dropped);
 
     /// <summary>Drops one event, and returns its last state.</summary>
-    public async Task<Result<EventView>> DropAsync(string reference, CancellationToken cancellation)
+    public async Task<Result<EventView>> DropAsync(string reference, bool onlyIfParked, CancellationToken cancellation)
     {
         if (EventReference.ParseNumber(reference) is not null)
         {
@@ -31,7 +31,7 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
         }
 
         // A command that was sent cannot be cancelled, so its reply is awaited even if the caller has gone.
-        var reply = await client.AskAsync(new DropEvent(id, reference), CancellationToken.None);
+        var reply = await client.AskAsync(new DropEvent(id, reference) { OnlyIfParked = onlyIfParked }, CancellationToken.None);
         if ((reply.Rejection?.Reason is null or CommandError.Unavailable) && Ids.CheckEventId(reference) is null)
         {
             _dropped.Enqueue(new DiscardedEvent(reply.Value?.Number ?? 0, reference));
@@ -56,17 +56,19 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
         }
 
         var parked = reply.Value;
-        return await DropManyAsync(eventIds?.Intersect(parked, StringComparer.Ordinal) ?? parked, cancellation);
+        var selected = eventIds?.Intersect(parked, StringComparer.Ordinal) ?? parked;
+        return await DropManyAsync(selected, onlyIfParked: true, cancellation);
     }
 
     /// <summary>Drops queued or parked events by id or sequence number.</summary>
-    public async Task<Result<EventsDropped>> DropManyAsync(IEnumerable<string> references, CancellationToken cancellation)
+    public async Task<Result<EventsDropped>> DropManyAsync(
+        IEnumerable<string> references, bool onlyIfParked, CancellationToken cancellation)
     {
         var (dropped, notFound) = (0, new List<string>());
         foreach (var batch in references.Distinct(StringComparer.Ordinal).Chunk(MaxInFlight))
         {
             cancellation.ThrowIfCancellationRequested();
-            var replies = await Task.WhenAll(batch.Select(reference => DropAsync(reference, cancellation)));
+            var replies = await Task.WhenAll(batch.Select(reference => DropAsync(reference, onlyIfParked, cancellation)));
             dropped += replies.Count(reply => !reply.IsRejected);
             foreach (var (reference, reply) in batch.Zip(replies))
             {

@@ -19,7 +19,8 @@ internal static class EventResolver
             return found.Value?.Held is { } held ? held : found.Rejection ?? NotHeld;
         }
 
-        foreach (var isParked in new[] { false, true })
+        // The queue is searched twice, because a replay may queue a parked event meanwhile.
+        foreach (var isParked in new[] { false, true, false })
         {
             var query = new GetHeldEvents(id, isParked, After: 0, int.MaxValue) { Search = EventReference.Create("", number) };
             var page = await client.GetHeldEventsAsync(query, cancellation);

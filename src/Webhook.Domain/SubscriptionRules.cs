@@ -204,6 +204,7 @@ public static class SubscriptionRules
     private static SubscriptionState Dropped(SubscriptionState next, EventDropped e) => next with
     {
         Held = next.Held.Remove(e.EventId),
+        ErasureRecord = next.Held.Find(e.EventId) is { IsReplayed: true } ? next.LastRecord : next.ErasureRecord,
         Attempts = next.Attempts.Any(a => a.EventId == e.EventId && a.Excerpt is not null)
             ? [.. next.Attempts.Select(a => a.EventId == e.EventId ? a with { Excerpt = null } : a)]
             : next.Attempts,

@@ -38,7 +38,10 @@ public sealed record SubscriptionState
     /// </summary>
     public long CreationRecord { get; init; }
 
-    /// <summary>The record number of the last erasure; 0 if there is none.</summary>
+    /// <summary>
+    /// The last record that removed a payload which a replay may have read: an erasure, or the drop of a replayed event. 0 if
+    /// there is none.
+    /// </summary>
     public long ErasureRecord { get; init; }
 
     /// <summary>

@@ -75,8 +75,8 @@ public sealed record ReplayDeliveredEvent(string SubscriptionId, string EventId,
     : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<Replayed>
 {
     /// <summary>
-    /// The last record number when the payload lookup started; null if unknown. The replay is rejected if a learner
-    /// was erased or the subscription was created empty after that.
+    /// The last record number when the payload lookup started; null if unknown. The replay is rejected if
+    /// <see cref="SubscriptionState.ErasureRecord"/> is later, or if the subscription was created empty since.
     /// </summary>
     public long? ReadAt { get; init; }
 

@@ -16,6 +16,11 @@ internal static class ReplayRules
     public static readonly CommandRejected IdInUse = new(
         CommandError.Conflict, "events", "Another event with the same id is queued or parked. Retry once it is delivered.");
 
+    /// <summary>The payload was read before an erasure, a drop or a discard. Older nodes reply with the same text.</summary>
+    public static readonly CommandRejected Outdated = new(
+        CommandError.Conflict, null,
+        "A learner's data was erased or the subscription was recreated during the replay. Retry the request.");
+
     public static Decision Parked(DeliveryPolicy policy, SubscriptionState state, ReplayParkedEvents command, DateTimeOffset now)
     {
         if ((ActionRules.IfMissing(state) ?? ActionRules.IfCancelled(state)) is { } rejected)
@@ -53,9 +58,7 @@ internal static class ReplayRules
 
         if (command.ReadAt < Math.Max(state.CreationRecord, state.ErasureRecord))
         {
-            return Decision.Rejected(
-                CommandError.Conflict, null,
-                "A learner's data was erased or the subscription was recreated during the replay. Retry the request.");
+            return new Decision([], new CommandReply.Direct(Outdated));
         }
 
         if (command.Number > 0 && state.Held.Find(command.EventId) is { Number: > 0 } other && other.Number != command.Number)

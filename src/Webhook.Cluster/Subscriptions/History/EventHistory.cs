@@ -190,6 +190,11 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         string subscriptionId, GenerationStart start, IEnumerable<Queueing> events, CancellationToken cancellation) =>
         new EarlierOutcomeScan(journal, subscriptionId, start.Sequence).FindAsync(events, cancellation);
 
+    /// <summary>Returns the events that were dropped or erased since record <paramref name="from"/>.</summary>
+    internal Task<RemovedEvents> FindRemovedAsync(
+        string subscriptionId, GenerationStart start, long from, CancellationToken cancellation) =>
+        new FollowUpScan(journal, subscriptionId, start).FindRemovedAsync(from, cancellation);
+
     /// <summary>Starts a lookup of individual events. Use it for one request only.</summary>
     internal Task<EventLookup> LookupAsync(string subscriptionId, GenerationStart start, CancellationToken cancellation) =>
         EventLookup.CreateAsync(journal, subscriptionId, start, SearchTimeout, cancellation);
@@ -244,7 +249,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             ? await journal.FindFirstSinceAsync(subscriptionId, start.Sequence, time, cancellation)
             : start.Sequence;
         // A drop hides all earlier acceptances and replays of the event, even if their POST completed after the drop.
-        var dropped = await new FollowUpScan(journal, subscriptionId, start).FindRemovedAsync(first, cancellation);
+        var dropped = await FindRemovedAsync(subscriptionId, start, first, cancellation);
         // Cache the last acceptance record, because events accepted together are usually delivered consecutively.
         (long At, IReadOnlyList<SubscriptionEvent> Parts) accepted = (0, []);
         await foreach (var row in journal.ReadAsync(new(subscriptionId, first, long.MaxValue, Outcomes), cancellation))

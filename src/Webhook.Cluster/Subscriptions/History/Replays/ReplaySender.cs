@@ -7,7 +7,7 @@ using Webhook.Domain.Events;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Requeues delivered events, throttled so that the subscription's queue does not fill up.</summary>
-internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy policy, NodeShutdown shutdown)
+internal sealed class ReplaySender(SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown)
 {
     /// <summary>The maximum number of replay commands in flight. They arrive in order and share journal writes.</summary>
     private const int MaxInFlight = 32;
@@ -29,7 +29,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
 
     private static readonly TimeSpan IdPollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Requeues delivered events in order.</summary>
+    /// <summary>Requeues delivered events in order, except for those that are dropped or erased meanwhile.</summary>
     /// <param name="id">The subscription id.</param>
     /// <param name="events">The events to replay.</param>
     /// <param name="readAt">The subscription's latest record when the search for the events started.</param>
@@ -50,6 +50,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
         var hasQueued = false;
         var skipped = new List<long>();
         var idWait = new Stopwatch();
+        var removals = new Removals(readAt, new RemovedEvents());
         await foreach (var delivered in events)
         {
             count++;
@@ -83,31 +84,32 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
 
         async Task<CommandRejected?> AwaitReplyAsync((ReplayDeliveredEvent Command, Task<Result<Replayed>> Reply) request)
         {
-            var reply = await request.Reply;
-            for (var i = 0;
-                isBackground
-                    && i < MaxRetries
-                    && reply.Rejection is { Reason: CommandError.Unavailable }
-                    && !shutdown.Begun.IsCancellationRequested;
-                i++)
+            var command = request.Command;
+            var reply = await RetryAsync(command, await request.Reply);
+            while (reply.Rejection == ReplayRules.Outdated)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
-                reply = await client.AskAsync(request.Command, CancellationToken.None, timeout);
-            }
+                if (removals.CheckedAt == command.ReadAt)
+                {
+                    if (await FindRemovalsAsync(id, readAt!.Value) is not { } latest)
+                    {
+                        break;
+                    }
 
-            while (reply.Rejection == ReplayRules.IdInUse
-                && (isBackground || idWait.Elapsed < MaxIdWait)
-                && await IsIdBeingFreedAsync(request.Command))
-            {
-                idWait.Start();
-                await Task.Delay(IdPollInterval, CancellationToken.None);
-                reply = await client.AskAsync(request.Command, CancellationToken.None, timeout);
-                idWait.Stop();
+                    removals = latest;
+                }
+
+                if (removals.Events.Contains(command.EventId, command.AcceptedAt, readAt!.Value))
+                {
+                    return null;
+                }
+
+                command = command with { ReadAt = removals.CheckedAt };
+                reply = await RetryAsync(command, await client.AskAsync(command, CancellationToken.None, timeout));
             }
 
             if (reply.Rejection == ReplayRules.IdInUse)
             {
-                skipped.Add(request.Command.Number);
+                skipped.Add(command.Number);
                 return null;
             }
 
@@ -117,9 +119,47 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
             }
 
             hasQueued = true;
-            queued(request.Command);
+            queued(command);
             return null;
         }
+
+        async Task<Result<Replayed>> RetryAsync(ReplayDeliveredEvent command, Result<Replayed> reply)
+        {
+            for (var i = 0;
+                isBackground
+                    && i < MaxRetries
+                    && reply.Rejection is { Reason: CommandError.Unavailable }
+                    && !shutdown.Begun.IsCancellationRequested;
+                i++)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
+                reply = await client.AskAsync(command, CancellationToken.None, timeout);
+            }
+
+            while (reply.Rejection == ReplayRules.IdInUse
+                && (isBackground || idWait.Elapsed < MaxIdWait)
+                && await IsIdBeingFreedAsync(command))
+            {
+                idWait.Start();
+                await Task.Delay(IdPollInterval, CancellationToken.None);
+                reply = await client.AskAsync(command, CancellationToken.None, timeout);
+                idWait.Stop();
+            }
+
+            return reply;
+        }
+    }
+
+    /// <summary>Returns null if the subscription did not reply, or was created empty after <paramref name="readAt"/>.</summary>
+    private async Task<Removals?> FindRemovalsAsync(string id, long readAt)
+    {
+        var reply = await client.AskAsync(new GetGenerationStart(id), CancellationToken.None);
+        if (reply.Value is not { } start || start.Sequence > readAt)
+        {
+            return null;
+        }
+
+        return new Removals(start.Latest, await history.FindRemovedAsync(id, start, readAt + 1, CancellationToken.None));
     }
 
     private static CommandRejected DescribeSkipped(List<long> skipped, int total) => ReplayRules.IdInUse with
@@ -155,4 +195,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
             await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
         }
     }
+
+    /// <summary>The events that were dropped or erased during a replay, up to the record <paramref name="CheckedAt"/>.</summary>
+    private sealed record Removals(long? CheckedAt, RemovedEvents Events);
 }

@@ -21,7 +21,7 @@ public sealed class Replayer(
     /// <summary>Ids per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int ParkedBatchSize = 1_000;
 
-    private readonly ReplaySender _sender = new(client, policy, shutdown);
+    private readonly ReplaySender _sender = new(client, history, policy, shutdown);
 
     /// <summary>Running time range replays, by subscription id.</summary>
     private readonly ConcurrentDictionary<string, ReplayProgress> _running = new(StringComparer.Ordinal);

@@ -127,7 +127,7 @@ public sealed class Replayer(
                 return new CommandRejected(CommandError.Unavailable, null, "The subscription did not respond. Retry shortly.");
             }
 
-            await FindExpiredAsync(id, start, selection.Value.Range, progress, cancellation);
+            await FindExpiredAsync(selection.Value, start, progress, cancellation);
             var delivered = Task.Run(
                 () =>
                     _sender.QueueAsync(
@@ -140,7 +140,14 @@ public sealed class Replayer(
             continuesInBackground = await Task.WhenAny(delivered, Task.Delay(MaxWait, CancellationToken.None)) != delivered;
             if (!continuesInBackground)
             {
-                return await delivered is { } rejected ? rejected : progress.ToReply();
+                if (await delivered is { } rejected)
+                {
+                    return rejected;
+                }
+
+                // A sweep may have deleted more payloads before the replay reached them.
+                await FindExpiredAsync(selection.Value, start, progress, cancellation);
+                return progress.ToReply();
             }
 
             _ = FinishAsync(id, progress, delivered);
@@ -180,7 +187,7 @@ public sealed class Replayer(
         }
 
         progress.Queued = selection.Value.Parked.Count;
-        await FindExpiredAsync(id, start.Value, selection.Value.Range, progress, cancellation);
+        await FindExpiredAsync(selection.Value, start.Value, progress, cancellation);
         await foreach (var e in DistinctPastAsync(selection.Value, start.Value, progress, cancellation))
         {
             progress.OldestFilteredAt ??= e.IsFiltered ? e.At : null;
@@ -195,10 +202,12 @@ public sealed class Replayer(
 
     /// <summary>Notes the events of a range that retention has already removed.</summary>
     private async Task FindExpiredAsync(
-        string id, GenerationStart start, ReplayRange range, ReplayProgress progress, CancellationToken cancellation)
+        Selection selection, GenerationStart start, ReplayProgress progress, CancellationToken cancellation)
     {
+        var (id, range, _) = selection;
         var expiredBefore = clock.GetUtcNow() - policy.Retention;
-        await foreach (var e in history.SummarizedBetweenAsync(id, start, range, expiredBefore, cancellation).Take(MaxCount))
+        var summarized = history.SummarizedBetweenAsync(id, start, range, expiredBefore, cancellation);
+        await foreach (var e in summarized.Where(e => !selection.Contains(e.EventId, e.Number)).Take(MaxCount))
         {
             progress.AddExpired(e.EventId, e.Number);
         }

@@ -1,6 +1,7 @@
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
+using LinqToDB.Linq;
 using LinqToDB.Mapping;
 using Webhook.Cluster.Security;
 using Webhook.Domain.Commands;
@@ -45,15 +46,16 @@ public sealed class ContactTable(Database database)
     }
 
     /// <summary>Records that <paramref name="contact"/> was verified, or that its owner opted out.</summary>
+    /// <returns>False if the address has the opposite status, which only <paramref name="force"/> replaces.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public Task SaveStatusAsync(string subscriptionId, string contact, bool isVerified, CancellationToken cancellationToken)
+    public Task<bool> SaveStatusAsync(
+        string subscriptionId, string contact, bool isVerified, bool force, CancellationToken cancellationToken)
     {
         var (confirmed, declined) = isVerified ? (contact, "") : ("", contact);
-        return WriteAsync(
-            connection => connection.GetTable<ContactRecord>().InsertOrUpdateAsync(
-                () => new ContactRecord { Id = subscriptionId, Confirmed = confirmed, Declined = declined },
-                row => new ContactRecord { Confirmed = confirmed, Declined = declined },
-                cancellationToken),
+        return TryUpdateAsync(
+            subscriptionId,
+            row => row.Where(r => force || (isVerified ? r.Declined : r.Confirmed) != contact)
+                .Set(r => r.Confirmed, confirmed).Set(r => r.Declined, declined),
             cancellationToken);
     }
 
@@ -120,10 +122,25 @@ public sealed class ContactTable(Database database)
     /// </summary>
     /// <returns>False if the stored state is no longer <paramref name="expected"/>.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<bool> TryUpdateLimitAsync(
+    public Task<bool> TryUpdateLimitAsync(
         string subscriptionId, VerificationLimit expected, VerificationLimit next, CancellationToken cancellationToken)
     {
-        var (sentAt, count, updated) = (expected.SentAt.UtcTicks, (long)expected.Count, 0);
+        var (sentAt, count) = (expected.SentAt.UtcTicks, (long)expected.Count);
+        return TryUpdateAsync(
+            subscriptionId,
+            row => row.Where(r => r.VerificationSentAt == sentAt && r.VerificationCount == count)
+                .Set(r => r.VerificationSentTo, next.SentTo)
+                .Set(r => r.VerificationSentAt, next.SentAt.UtcTicks)
+                .Set(r => r.VerificationCount, next.Count),
+            cancellationToken);
+    }
+
+    /// <summary>Creates the subscription's row if it is missing, and returns whether the conditional update matched.</summary>
+    private async Task<bool> TryUpdateAsync(
+        string subscriptionId, Func<IQueryable<ContactRecord>, IUpdatable<ContactRecord>> update,
+        CancellationToken cancellationToken)
+    {
+        var updated = 0;
         await WriteAsync(
             async connection =>
             {
@@ -132,12 +149,7 @@ public sealed class ContactTable(Database database)
                     () => new ContactRecord { Id = subscriptionId },
                     row => new ContactRecord { VerificationCount = row.VerificationCount },
                     cancellationToken);
-                updated = await table
-                    .Where(r => r.Id == subscriptionId && r.VerificationSentAt == sentAt && r.VerificationCount == count)
-                    .Set(r => r.VerificationSentTo, next.SentTo)
-                    .Set(r => r.VerificationSentAt, next.SentAt.UtcTicks)
-                    .Set(r => r.VerificationCount, next.Count)
-                    .UpdateAsync(cancellationToken);
+                updated = await update(table.Where(r => r.Id == subscriptionId)).UpdateAsync(cancellationToken);
             },
             cancellationToken);
         return updated > 0;

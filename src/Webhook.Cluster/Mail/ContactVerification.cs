@@ -113,14 +113,13 @@ internal sealed partial class ContactVerification(
             return Conflict($"The address does not match the subscription's contact address, {view.ContactEmail}.");
         }
 
-        if (!force && await contacts.GetStatusAsync(view, default) == ContactStatus.Declined)
+        if (!await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, force, default))
         {
             return Conflict(
                 $"The owner of {view.ContactEmail} reported that this webhook is not theirs. Correct the address, or use the "
                     + "force option if the report was a mistake.");
         }
 
-        await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, default);
         return view;
     }
 

@@ -37,7 +37,8 @@ internal sealed class CustomerOperations(
         Caller caller, SubscriptionView view, CancellationToken cancellation) =>
         runner.RunAsync<SubscriptionView>(caller, Operation.ConfirmContact, view, async () =>
         {
-            await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, cancellation);
+            await contacts.SaveStatusAsync(
+                view.Id, CustomerLinks.HashContact(view)!, isVerified: true, force: true, cancellation);
             return view;
         });
 

@@ -87,7 +87,8 @@ public sealed class ContactVerificationTests
 
         var view = await SetContactAsync(node, "bob@example.com");
         Assert.Equal("unverified", await StatusAsync());
-        await node.Services.GetRequiredService<ContactTable>().SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: false, default);
+        await node.Services.GetRequiredService<ContactTable>()
+            .SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: false, force: false, default);
         Assert.IsType<CommandRejected>((await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view)).Rejection);
         Assert.Equal((HttpStatusCode.Conflict, "declined"), (await VerifyAsync("""{"email":"bob@example.com"}"""), await StatusAsync()));
         Assert.Equal((HttpStatusCode.OK, "verified"), (await VerifyAsync("""{"email":"bob@example.com","force":true}"""), await StatusAsync()));
@@ -130,6 +131,25 @@ public sealed class ContactVerificationTests
         }
 
         Assert.Equal(ContactStatus.Confirmed, await contacts.GetStatusAsync(view, default));
+    }
+
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite)]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task A_status_can_be_saved_again_but_only_force_reverses_it(string provider)
+    {
+        using var folder = new TempFolder();
+        var contacts = new ContactTable(await AnyDatabase.OpenEmptyAsync(provider, folder));
+
+        foreach (var isVerified in new[] { true, false })
+        {
+            var contact = $"contact-{isVerified}";
+            Assert.True(await contacts.SaveStatusAsync("customer-1", contact, isVerified, force: false, default));
+            Assert.True(await contacts.SaveStatusAsync("customer-1", contact, isVerified, force: false, default));
+            Assert.False(await contacts.SaveStatusAsync("customer-1", contact, !isVerified, force: false, default));
+            Assert.True(await contacts.SaveStatusAsync("customer-1", contact, !isVerified, force: true, default));
+        }
     }
 
     private static async Task<SubscriptionView> SetContactAsync(ApiNode node, string? email)

@@ -100,13 +100,14 @@ internal static class CustomerLinkEndpoints
             return error!;
         }
 
-        if (opened.GrantsAccess)
+        if (opened.GrantsAccess
+            || !await reader.Contacts.SaveStatusAsync(
+                opened.View.Id, opened.Link.Contact!, isVerified: false, force: false, context.RequestAborted))
         {
             return Page(StatusCodes.Status409Conflict, "This address is verified. To stop emails, remove it in the webhook's "
                 + "settings.");
         }
 
-        await reader.Contacts.SaveStatusAsync(opened.View.Id, opened.Link.Contact!, isVerified: false, context.RequestAborted);
         logs.CreateLogger(AuditLog.Category)
             .LogWarning(
                 "Contact of {Subscription} reported that the webhook is not theirs; emails are stopped until the address is "

@@ -12,9 +12,9 @@ internal sealed class CustomerOperations(
     /// <summary>Creates a portal link. <paramref name="origin"/> is its base URL, unless a public URL is configured.</summary>
     public Task<Result<IssuedLink>> CreateLinkAsync(
         Caller caller, OperationTarget target, TimeSpan validFor, string origin, CancellationToken cancellation = default) =>
-        runner.RunAsync(
+        RunOnCurrentAsync(
             caller, Operation.CreateLink, target,
-            async () => await links.IssueAsync(target.Id, validFor, await NameOfAsync(caller), origin, cancellation));
+            async view => await links.IssueAsync(view, validFor, await NameOfAsync(caller), origin), cancellation);
 
     public Task<Result<IssuedLink>> InviteAsync(
         Caller caller, string id, TimeSpan validFor, string origin, CancellationToken cancellation = default) =>
@@ -45,11 +45,18 @@ internal sealed class CustomerOperations(
     private static async Task<string> NameOfAsync(Caller caller) => (await caller.GetUserAsync()).Identity?.Name ?? "";
 
     private Task<Result<T>> RunOnCurrentAsync<T>(
-        Caller caller, Operation operation, OperationTarget target, Func<SubscriptionView, Task<Result<T>>> work)
+        Caller caller, Operation operation, OperationTarget target, Func<SubscriptionView, Task<Result<T>>> work,
+        CancellationToken cancellation = default)
         where T : class =>
         runner.RunAsync<T>(caller, operation, target, async () =>
         {
-            var view = await client.AskAsync(new GetSubscription(target.Id), CancellationToken.None);
-            return view.IsRejected ? view.Rejection : await work(view.Value);
+            var view = await client.AskAsync(new GetSubscription(target.Id), cancellation);
+            if (view.IsRejected)
+            {
+                return view.Rejection;
+            }
+
+            var isOtherGeneration = target.Shown is { } shown && shown.Generation != view.Value.Generation;
+            return isOtherGeneration ? OperationRunner.NotVisible : await work(view.Value);
         });
 }

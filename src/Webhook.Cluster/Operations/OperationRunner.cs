@@ -68,17 +68,30 @@ internal sealed class OperationRunner(
     {
         try
         {
-            var now = await client.AskAsync(new GetSubscription(shown.Id), CancellationToken.None);
-            return now.IsRejected ? now.Rejection
-                : now.Value.Generation != shown.Generation ? NotVisible
-                : now.Value.Phase == Phase.Cancelled && operation is { Name: not null, AllowsCancelled: false }
-                    ? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled.")
-                : await work();
+            if (await CheckShownAsync(operation, shown) is { } outdated)
+            {
+                return outdated;
+            }
+
+            var result = await work();
+            // A read that overlaps a reactivation may have returned the next customer's data.
+            var isRead = operation.Name is null;
+            return isRead && await CheckShownAsync(operation, shown) is { } overtaken ? overtaken : result;
         }
         catch (Exception e) when (Database.IsFault(e))
         {
             return new CommandRejected(CommandError.Unavailable, null, "The database is unavailable. Try again.");
         }
+    }
+
+    private async Task<CommandRejected?> CheckShownAsync(Operation operation, SubscriptionView shown)
+    {
+        var now = await client.AskAsync(new GetSubscription(shown.Id), CancellationToken.None);
+        return now.IsRejected ? now.Rejection
+            : now.Value.Generation != shown.Generation ? NotVisible
+            : now.Value.Phase == Phase.Cancelled && operation is { Name: not null, AllowsCancelled: false }
+                ? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled.")
+            : null;
     }
 
     /// <summary>Audits a change unless it certainly had no effect. <see cref="AuditLog"/> writes the API's log lines.</summary>

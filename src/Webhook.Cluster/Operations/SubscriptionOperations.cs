@@ -17,6 +17,9 @@ internal sealed class SubscriptionOperations(
     private static readonly CommandRejected OperatorRequired = new(
         CommandError.Conflict, null, "Delivery is paused, and only an operator can end a pause.");
 
+    private static readonly CommandRejected PausedMeanwhile = new(
+        CommandError.Conflict, null, "The subscription was paused after it was selected, and stays paused.");
+
     /// <summary>Returns the subscription and its latest attempts, including the endpoint's responses.</summary>
     public async Task<Result<SubscriptionDetail>> ReadAsync(Caller caller, string id, CancellationToken cancellation = default)
     {
@@ -57,12 +60,15 @@ internal sealed class SubscriptionOperations(
 
         async Task<Result<SettingsSaved>> SaveAsync()
         {
-            if (await CheckHostChangeAsync(caller, id, change, cancellation) is { } rejection)
+            var isCustomer = CustomerSession.IsCustomer(await caller.GetUserAsync(), id);
+            if (isCustomer && await CheckHostChangeAsync(id, change, cancellation) is { } rejection)
             {
                 return rejection;
             }
 
-            var command = onlyNew ? new CreateSubscription(id, change, discard) : new PutSubscription(id, change, discard);
+            var command = onlyNew
+                ? new CreateSubscription(id, change, discard)
+                : new PutSubscription(id, change, discard) { Generation = target.Shown?.Generation, ByCustomer = isCustomer };
             var stored = await settings.StoreAsync(command, cancellation);
             discarded = stored.Value?.Discarded;
             var email = !stored.IsRejected && change.ContactEmail.IsGiven
@@ -86,7 +92,9 @@ internal sealed class SubscriptionOperations(
 
     public Task<Result<SigningSecretCreated>> RotateSecretAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
-        runner.RunAsync(caller, Operation.RotateSecret, target, () => settings.CreateSecretAsync(target.Id, cancellation));
+        runner.RunAsync(
+            caller, Operation.RotateSecret, target,
+            () => settings.CreateSecretAsync(target.Id, target.Shown?.Generation, cancellation));
 
     /// <summary>Each page is audited, because a caller can start at any page.</summary>
     public Task<Result<ExportPage>> ExportWithSecretsAsync(Caller caller, string after, CancellationToken cancellation) =>
@@ -103,12 +111,12 @@ internal sealed class SubscriptionOperations(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
         runner.RunAsync(caller, Operation.Pause, target, () => client.AskAsync(new PauseSubscription(target.Id), cancellation));
 
-    /// <summary>Retries now, and ends a pause if the caller may.</summary>
+    /// <summary>Retries now, and ends a pause if the caller may, except with <paramref name="unlessPaused"/>.</summary>
     public Task<Result<SubscriptionView>> ResumeAsync(
-        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        Caller caller, OperationTarget target, bool unlessPaused = false, CancellationToken cancellation = default) =>
         runner.RunAsync<SubscriptionView>(caller, Operation.RetryNow, target, async () =>
         {
-            var keepsPause = !await runner.IsAllowedAsync(caller, Operation.EndPause, target);
+            var keepsPause = unlessPaused || !await runner.IsAllowedAsync(caller, Operation.EndPause, target);
             // compat: 0.5
             // Check for a pause here too, because the actor may run on an older node that ignores ByCustomer.
             var isPaused = keepsPause
@@ -116,9 +124,12 @@ internal sealed class SubscriptionOperations(
             var result = isPaused
                 ? CommandRejected.PausedByOperator
                 : await client.AskAsync(new ResumeSubscription(target.Id) { ByCustomer = keepsPause }, cancellation);
-            return result.Rejection == CommandRejected.PausedByOperator && Policies.CanViewAll(await caller.GetUserAsync())
-                ? OperatorRequired
-                : result;
+            if (result.Rejection != CommandRejected.PausedByOperator || !Policies.CanViewAll(await caller.GetUserAsync()))
+            {
+                return result;
+            }
+
+            return unlessPaused ? PausedMeanwhile : OperatorRequired;
         });
 
     /// <summary>Cannot be cancelled: an abandoned request would be audited even if the rate limit rejected it.</summary>
@@ -133,15 +144,11 @@ internal sealed class SubscriptionOperations(
             caller, Operation.Check, target,
             () => client.AskAsync(new CheckEndpoint(target.Id), CancellationToken.None, CheckSender.Timeout(delivery)));
 
-    /// <summary>Applies to customers only. Reads the subscription again, because their page may be out of date.</summary>
-    private async Task<CommandRejected?> CheckHostChangeAsync(
-        Caller caller, string id, SettingsChange change, CancellationToken cancellation)
+    /// <summary>
+    /// The actor checks again, but cannot tell whether the customer entered a private key or the node added the stored one.
+    /// </summary>
+    private async Task<CommandRejected?> CheckHostChangeAsync(string id, SettingsChange change, CancellationToken cancellation)
     {
-        if (!CustomerSession.IsCustomer(await caller.GetUserAsync(), id))
-        {
-            return null;
-        }
-
         var current = await client.AskAsync(new GetSubscription(id), cancellation);
         return current.IsRejected ? current.Rejection : HostChangeRules.Check(current.Value, change);
     }

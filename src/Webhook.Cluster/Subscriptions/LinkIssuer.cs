@@ -18,12 +18,8 @@ public sealed class LinkIssuer(
         CommandError.Unavailable, null, "The database is unavailable. Retry shortly.");
 
     /// <summary>Issues a portal link, for which the API key <paramref name="issuedBy"/> is accountable.</summary>
-    public async Task<Result<IssuedLink>> IssueAsync(
-        string id, TimeSpan validFor, string issuedBy, string requestOrigin, CancellationToken cancellation)
-    {
-        var reply = await client.AskAsync(new GetSubscription(id), cancellation);
-        return reply.IsRejected ? reply.Rejection : await CreateLinkAsync(reply.Value, null, validFor, issuedBy, requestOrigin);
-    }
+    public Task<Result<IssuedLink>> IssueAsync(SubscriptionView view, TimeSpan validFor, string issuedBy, string requestOrigin) =>
+        CreateLinkAsync(view, null, validFor, issuedBy, requestOrigin);
 
     /// <summary>
     /// Issues a link to email to the subscription's contact. The link shows only the delivery status until the email address is

@@ -105,19 +105,22 @@ public sealed class SettingsWriter(
         return stored with { View = stored.View with { Warning = warning, ErrorKind = kind } };
     }
 
-    /// <summary>Generates or rotates the signing secret. The previous secret keeps signing for a grace period.</summary>
-    public async Task<Result<SigningSecretCreated>> CreateSecretAsync(string id, CancellationToken cancellation)
+    /// <summary>
+    /// Generates or rotates the signing secret of a generation, by default the current one. The previous secret keeps signing for
+    /// a grace period.
+    /// </summary>
+    public async Task<Result<SigningSecretCreated>> CreateSecretAsync(string id, int? generation, CancellationToken cancellation)
     {
         var reply = await client.AskAsync(new GetSubscription(id), cancellation);
-        if (reply.Value is not { Phase: not Phase.Cancelled })
+        if (reply.Value is not { Phase: not Phase.Cancelled } current)
         {
-            return reply.Rejection
-                ?? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");
+            return reply.Rejection ?? CommandRejected.Cancelled;
         }
 
         var secret = WebhookSignature.GenerateSecret();
         var change = SettingsChange.None with { SigningSecret = new Secret(secret) };
-        return (await StoreAsync(new PutSubscription(id, change, Discard: null), cancellation))
+        var command = new PutSubscription(id, change, Discard: null) { Generation = generation ?? current.Generation };
+        return (await StoreAsync(command, cancellation))
             .Map(stored => new SigningSecretCreated(secret, stored.View.PreviousSecretUntil));
     }
 

@@ -60,6 +60,10 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     /// <summary>The <see cref="Code"/> of a filter or transformation that cannot be parsed.</summary>
     internal const string SyntaxError = "syntax-error";
 
+    /// <summary>The reply to a change of settings that must not reactivate the subscription.</summary>
+    public static readonly CommandRejected Cancelled =
+        new(CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");
+
     /// <summary>The reply to a customer who tries to end a pause.</summary>
     public static readonly CommandRejected PausedByOperator =
         new(CommandError.Conflict, null, "Delivery was paused by the platform. Only an operator can resume it.");

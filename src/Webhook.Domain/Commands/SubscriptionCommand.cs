@@ -37,7 +37,14 @@ public sealed record AcceptEvent(string SubscriptionId, string EventId, ReadOnly
 /// endpoint.
 /// </param>
 public record PutSubscription(string SubscriptionId, SettingsChange Change, bool? Discard)
-    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<SubscriptionStored>;
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<SubscriptionStored>
+{
+    /// <summary>If set, the change is rejected unless this generation is still active.</summary>
+    public int? Generation { get; init; }
+
+    /// <summary>Set for customers, who must not move stored credentials to another host.</summary>
+    public bool ByCustomer { get; init; }
+}
 
 /// <summary>A create-only <see cref="PutSubscription"/>, which is rejected if the subscription is active.</summary>
 public sealed record CreateSubscription(string SubscriptionId, SettingsChange Change, bool? Discard)
@@ -61,7 +68,7 @@ public sealed record PauseSubscription(string SubscriptionId)
 public sealed record ResumeSubscription(string SubscriptionId)
     : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<SubscriptionView>
 {
-    /// <summary>Set for customers and helpdesk staff, who are rejected during a pause: only operators end one.</summary>
+    /// <summary>Rejects the command during a pause. Always set for customers and helpdesk staff, who cannot end one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ByCustomer { get; init; }
 }

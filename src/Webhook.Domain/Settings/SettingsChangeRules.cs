@@ -27,6 +27,17 @@ internal static class SettingsChangeRules
             return Decision.Rejected(CommandError.Exists, null, "An invitation cannot be used for an id that has ever existed.");
         }
 
+        if (command.Generation is { } generation && CheckGeneration(state, generation) is { } outdated)
+        {
+            return outdated;
+        }
+
+        if (command.ByCustomer && state.IsActive
+            && HostChangeRules.Check(View(policy, state, command, now), command.Change) is { } hostChange)
+        {
+            return new Decision([], new CommandReply.Direct(hostChange));
+        }
+
         // compat: 0.7
         // An older node forwards a request with a reserved id.
         if ((SettingsRules.CheckId(command.SubscriptionId)
@@ -70,6 +81,21 @@ internal static class SettingsChangeRules
             new CommandReply.View(Stored: false));
     }
 
+    private static Decision? CheckGeneration(SubscriptionState state, int generation)
+    {
+        if (state.Generation != generation)
+        {
+            return Decision.Rejected(
+                CommandError.Conflict, null, "The subscription was cancelled and created again, so the change was not saved.");
+        }
+
+        return state.IsCancelled ? new Decision([], new CommandReply.Direct(CommandRejected.Cancelled)) : null;
+    }
+
+    private static SubscriptionView View(
+        DeliveryPolicy policy, SubscriptionState state, PutSubscription command, DateTimeOffset now) =>
+        SubscriptionViews.View(policy, state, command.SubscriptionId, node: "", attempts: 0, now);
+
     private static Decision Create(
         DeliveryPolicy policy, SubscriptionState state, PutSubscription command, SubscriptionSettings settings,
         DateTimeOffset now)
@@ -94,9 +120,7 @@ internal static class SettingsChangeRules
                     ForOperators = command.SubscriptionId == Ids.Operations ? true : null,
                 };
         var discarded = created is SubscriptionCreated ? DiscardedEvents.DescribeAll(state.Held) : null;
-        var cancelled = state.Settings is null
-            ? null
-            : SubscriptionViews.View(policy, state, command.SubscriptionId, node: "", attempts: 0, now);
+        var cancelled = state.Settings is null ? null : View(policy, state, command, now);
         var warning = DroppedSettings.WarningFor(cancelled, command.Change);
         return new Decision([created], new CommandReply.View(Stored: true, discarded, warning));
     }

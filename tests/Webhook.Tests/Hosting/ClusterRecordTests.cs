@@ -76,6 +76,15 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void A_save_carries_its_conditions_under_the_released_manifest()
+    {
+        var put = new PutSubscription(Id, SettingsChange.None, Discard: null) { Generation = 2, ByCustomer = true };
+
+        Assert.Equal("cp2", ClusterRecords.Table.ManifestOf(put));
+        Assert.Equal(put, ClusterRecords.Table.Read(ClusterRecords.Table.Write(put), "cp2"));
+    }
+
+    [Fact]
     public void Test_outcome_carries_whether_the_endpoint_was_reached() => GoldenFile.Check(
         ClusterRecords.Table, "cluster", new TestSent("test-1", new PostResult(Outcome.Failed, 503, null, "busy", null, false, At, TimeSpan.FromMilliseconds(12)) { Reached = true }), "reached");
 

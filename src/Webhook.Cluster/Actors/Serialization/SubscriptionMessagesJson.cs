@@ -25,12 +25,16 @@ internal sealed record ReroutedHeader(string Manifest);
 /// The wire form of <see cref="PutSubscription"/>. <c>Discard</c> cannot be null, because 0.3.0 reads it, so <c>Keep</c>
 /// distinguishes an explicit false from an omitted value.
 /// </summary>
-internal sealed record PutDto(SettingsChange Change, bool Discard, string SubscriptionId, bool? Keep = null)
+internal sealed record PutDto(
+    SettingsChange Change, bool Discard, string SubscriptionId, bool? Keep = null, int? Generation = null,
+    bool? ByCustomer = null)
 {
-    public static PutDto From(PutSubscription put) =>
-        new(put.Change, put.Discard == true, put.SubscriptionId, put.Discard == false ? true : null);
+    public static PutDto From(PutSubscription put) => new(
+        put.Change, put.Discard == true, put.SubscriptionId, put.Discard == false ? true : null, put.Generation,
+        put.ByCustomer ? true : null);
 
-    public PutSubscription ToCommand() => new(SubscriptionId, Change, DiscardChoice);
+    public PutSubscription ToCommand() =>
+        new(SubscriptionId, Change, DiscardChoice) { Generation = Generation, ByCustomer = ByCustomer == true };
 
     public CreateSubscription ToCreation() => new(SubscriptionId, Change, DiscardChoice);
 

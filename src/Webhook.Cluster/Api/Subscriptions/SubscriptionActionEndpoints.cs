@@ -62,7 +62,7 @@ internal static class SubscriptionActionEndpoints
 
     private static async Task<IResult> ResumeAsync(
         string id, HttpContext context, Caller caller, SubscriptionOperations operations) =>
-        ApiResults.From(await operations.ResumeAsync(caller, id, context.RequestAborted), context.User);
+        ApiResults.From(await operations.ResumeAsync(caller, id, unlessPaused: false, context.RequestAborted), context.User);
 
     private static async Task<IResult> TestAsync(string id, Caller caller, SubscriptionOperations operations) =>
         ApiResults.From(await operations.TestAsync(caller, id), sent => Results.Ok(TestReport.From(sent)));

@@ -22,7 +22,8 @@ public sealed record BulkAction(
         },
         new("resume", "Resume", "Delivery is attempted immediately, and retry counts are reset.", filter => filter)
         {
-            Apply = async (c, id, stop) => (await c.Subscriptions.ResumeAsync(c.Caller, id, stop)).Rejection,
+            Apply = async (c, id, stop) =>
+                (await c.Subscriptions.ResumeAsync(c.Caller, id, unlessPaused: c.Filter.ExcludesPaused, stop)).Rejection,
         },
         new(
             "replay", "Replay", "Each subscription's parked events are added to the end of its queue and delivered again.",
@@ -49,4 +50,4 @@ public sealed record BulkAction(
 /// <summary>What a bulk action works with. <paramref name="OpenedAt"/> is when its dialog was opened.</summary>
 internal sealed record BulkContext(
     SubscriptionOperations Subscriptions, EventOperations Events, RejectionOperations Rejections, Caller Caller,
-    DateTimeOffset OpenedAt);
+    SubscriptionListFilter Filter, DateTimeOffset OpenedAt);

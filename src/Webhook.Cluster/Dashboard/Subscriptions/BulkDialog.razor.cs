@@ -71,7 +71,7 @@ public sealed partial class BulkDialog
     /// <inheritdoc />
     protected override async Task OnInitializedAsync()
     {
-        _context = new BulkContext(Operations, Events, Rejections, Caller, Clock.GetUtcNow());
+        _context = new BulkContext(Operations, Events, Rejections, Caller, Filter, Clock.GetUtcNow());
         try
         {
             _total = await Search.CountAsync(Filter, Disposed);

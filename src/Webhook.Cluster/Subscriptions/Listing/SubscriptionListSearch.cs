@@ -131,6 +131,14 @@ public sealed record SubscriptionListFilter(
         nameof(Domain.Phase.Suspended),
     ];
 
+    /// <summary>Whether a subscription stops matching when it is paused.</summary>
+    internal bool ExcludesPaused =>
+        Failing
+        || Phase is not (null or nameof(Domain.Phase.Paused))
+        || Problem == StatusRules.NameOf(ProblemKind.Suspended)
+        || Problem == StatusRules.NameOf(ProblemKind.Failing)
+        || Problem == StatusRules.NameOf(ProblemKind.Behind);
+
     /// <summary>
     /// Parses a phase name case-insensitively, or returns null. Delivering maps to Idle, because the list is not updated for
     /// each event. <c>Enum.TryParse</c> would also accept numbers and comma-separated names.

@@ -1,0 +1,222 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
+using Webhook.Cluster.Dashboard.Subscriptions;
+using Webhook.Cluster.Operations;
+using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using static Webhook.Tests.Operations.Callers;
+
+namespace Webhook.Tests.Operations;
+
+/// <summary>In each test, another request changes the subscription after an operation has checked it.</summary>
+public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture<SharedNode>
+{
+    private const string Url = "https://example.com/hook";
+    private const string OtherUrl = "https://other.example.com/hook";
+
+    private static readonly Caller Operator = Staff(ApiRole.Operator);
+
+    private readonly ApiNode _node = shared.Node;
+    private readonly string _id = $"overlap-{Guid.NewGuid():N}";
+
+    private string Route => $"/v1/subscriptions/{_id}";
+
+    [Fact]
+    public async Task A_rotation_during_a_cancellation_fails_like_a_rotation_after_it()
+    {
+        await CreateAsync();
+
+        var during = await OperationsWith(Before<PutSubscription>(CancelAsync)).RotateSecretAsync(Operator, _id);
+        var after = await Get<SubscriptionOperations>().RotateSecretAsync(Operator, _id);
+
+        Assert.Equal(CommandError.Conflict, during.Rejection?.Reason);
+        Assert.Equal(after.Rejection, during.Rejection);
+        Assert.Equal(Phase.Cancelled, (await ReadAsync()).Phase);
+    }
+
+    [Theory]
+    [InlineData(nameof(GetSubscription))]
+    [InlineData(nameof(PutSubscription))]
+    public async Task A_former_customer_does_not_get_the_next_customers_secret(string message)
+    {
+        var view = await CreateAsync();
+        var client = message == nameof(GetSubscription)
+            ? Before<GetSubscription>(ReassignAsync)
+            : Before<PutSubscription>(ReassignAsync);
+
+        var rotated = await OperationsWith(client).RotateSecretAsync(CustomerOf(view), view);
+
+        Assert.Equal(CommandError.Conflict, rotated.Rejection?.Reason);
+        Assert.False((await ReadAsync()).SecretSet);
+    }
+
+    [Fact]
+    public async Task A_save_on_a_page_does_not_undo_a_cancellation()
+    {
+        var view = await CreateAsync();
+        var change = SettingsChange.None with { CallbackUrl = Url };
+
+        var saved = await OperationsWith(Before<PutSubscription>(CancelAsync)).PutAsync(CustomerOf(view), view, change);
+
+        Assert.Equal(CommandError.Conflict, saved.Rejection?.Reason);
+        Assert.Equal(Phase.Cancelled, (await ReadAsync()).Phase);
+    }
+
+    [Fact]
+    public async Task A_former_customers_save_does_not_redirect_the_next_customers_events()
+    {
+        var view = await CreateAsync();
+        var change = SettingsChange.None with { CallbackUrl = Url };
+
+        var saved = await OperationsWith(Before<PutSubscription>(ReassignAsync)).PutAsync(CustomerOf(view), view, change);
+
+        Assert.Equal(CommandError.Conflict, saved.Rejection?.Reason);
+        Assert.Equal(OtherUrl, (await ReadAsync()).CallbackUrl);
+    }
+
+    [Fact]
+    public async Task A_customers_save_does_not_move_a_credential_that_was_stored_meanwhile_to_another_host()
+    {
+        var view = await CreateAsync();
+        var change = SettingsChange.None with { CallbackUrl = $"{Url}/v2" };
+        var client = Before<PutSubscription>(
+            () => _node.OkAsync(HttpMethod.Put, Route, $$"""{"callback_url":"{{OtherUrl}}","authorization":"Bearer other"}"""));
+
+        var saved = await OperationsWith(client).PutAsync(CustomerOf(view), view, change);
+
+        Assert.Equal((CommandError.Invalid, "callback_url"), (saved.Rejection?.Reason, saved.Rejection?.Field));
+        Assert.Equal(OtherUrl, (await ReadAsync()).CallbackUrl);
+    }
+
+    [Fact]
+    public async Task A_customer_changes_the_host_by_entering_the_credential_again_and_an_operator_without_it()
+    {
+        var view = await CreateAsync();
+        var operations = Get<SubscriptionOperations>();
+        await _node.OkAsync(HttpMethod.Put, Route, """{"authorization":"Bearer same"}""");
+        var change = SettingsChange.None with { CallbackUrl = OtherUrl, Authorization = new Secret("Bearer same") };
+
+        Assert.Null((await operations.PutAsync(CustomerOf(view), view, change)).Rejection);
+        Assert.Null((await operations.PutAsync(Operator, view, SettingsChange.None with { CallbackUrl = Url })).Rejection);
+    }
+
+    [Fact]
+    public async Task A_link_for_the_customer_on_a_page_never_opens_the_next_customers_portal()
+    {
+        var view = await CreateAsync();
+        var client = Before<GetSubscription>(ReassignAsync);
+        var customers = Create<CustomerOperations>(client, Create<LinkIssuer>(client, "https://portal.example.com"));
+
+        var link = await customers.CreateLinkAsync(Operator, view, TimeSpan.FromHours(1), "");
+
+        Assert.Equal(OperationRunner.NotVisible, link.Rejection);
+    }
+
+    [Fact]
+    public async Task A_former_customer_cannot_email_the_next_customers_contact()
+    {
+        var view = await CreateAsync();
+        var customers = Create<CustomerOperations>(Before<GetSubscription>(ReassignAsync));
+
+        var sent = await customers.SendVerificationEmailAsync(CustomerOf(view), view);
+
+        Assert.Equal(OperationRunner.NotVisible, sent.Rejection);
+    }
+
+    [Fact]
+    public async Task A_former_customer_does_not_see_what_was_read_from_the_next_customers_subscription()
+    {
+        var view = await CreateAsync();
+
+        var read = await Get<OperationRunner>().RunAsync<SubscriptionView>(
+            CustomerOf(view), Operation.ViewEvents, view, async () =>
+            {
+                await ReassignAsync();
+                return await ReadAsync();
+            });
+
+        Assert.Equal(OperationRunner.NotVisible, read.Rejection);
+    }
+
+    [Theory]
+    [InlineData("Suspended", null, false, Phase.Paused)]
+    [InlineData(null, "suspended", false, Phase.Paused)]
+    [InlineData(null, "failing", false, Phase.Paused)]
+    [InlineData(null, "behind", false, Phase.Paused)]
+    [InlineData(null, null, true, Phase.Paused)]
+    [InlineData("Paused", null, false, Phase.Idle)]
+    [InlineData(null, "parked", false, Phase.Idle)]
+    [InlineData(null, null, false, Phase.Idle)]
+    public async Task Resume_all_ends_a_new_pause_only_if_its_filter_can_match_paused_subscriptions(
+        string? phase, string? problem, bool failing, Phase expected)
+    {
+        await CreateAsync();
+        var operations = OperationsWith(Before<ResumeSubscription>(() => _node.OkAsync(HttpMethod.Post, $"{Route}/pause")));
+        var filter = new SubscriptionListFilter(phase, Failing: failing, Problem: problem);
+        var context = new BulkContext(
+            operations, Get<EventOperations>(), Get<RejectionOperations>(), Operator, filter, DateTimeOffset.UtcNow);
+
+        var rejection = await BulkAction.All.Single(action => action.Name == "resume").Apply(context, _id, default);
+
+        Assert.Equal(expected, (await ReadAsync()).Phase);
+        Assert.Equal(expected == Phase.Paused, rejection is not null);
+    }
+
+    private async Task<SubscriptionView> CreateAsync()
+    {
+        await _node.CreateAsync(_id, Url);
+        return await ReadAsync();
+    }
+
+    private async Task<SubscriptionView> ReadAsync() =>
+        (await Get<SubscriptionClient>().AskAsync(new GetSubscription(_id), default)).Value!;
+
+    private Task CancelAsync() => _node.OkAsync(HttpMethod.Delete, Route);
+
+    /// <summary>Gives the id to another customer.</summary>
+    private async Task ReassignAsync()
+    {
+        await CancelAsync();
+        await _node.CreateAsync(_id, OtherUrl);
+    }
+
+    private T Get<T>()
+        where T : notnull => _node.Services.GetRequiredService<T>();
+
+    private T Create<T>(params object[] arguments) => ActivatorUtilities.CreateInstance<T>(_node.Services, arguments);
+
+    private SubscriptionOperations OperationsWith(SubscriptionClient client) =>
+        Create<SubscriptionOperations>(client, Create<SettingsWriter>(client));
+
+    /// <summary>Creates a client that holds its first message of a type back until <paramref name="change"/> is done.</summary>
+    private SubscriptionClient Before<TMessage>(Func<Task> change)
+    {
+        var region = Get<IRequiredActor<SubscriptionActor>>().ActorRef;
+        var once = new Lazy<Task>(change);
+        var proxy = _node.System.ActorOf(Props.Create(() => new Proxy<TMessage>(region, once)));
+        return Create<SubscriptionClient>(new Region(proxy));
+    }
+
+    private sealed class Proxy<TMessage> : ReceiveActor
+    {
+        public Proxy(IActorRef region, Lazy<Task> change)
+        {
+            ReceiveAsync<TMessage>(async message =>
+            {
+                await change.Value;
+                region.Forward(message);
+            });
+            ReceiveAny(region.Forward);
+        }
+    }
+
+    private sealed record Region(IActorRef ActorRef) : IRequiredActor<SubscriptionActor>
+    {
+        public Task<IActorRef> GetAsync(CancellationToken cancellationToken = default) => Task.FromResult(ActorRef);
+    }
+}

@@ -95,7 +95,8 @@ public sealed class OverlappingActionTests(SharedNode shared) : IClassFixture<Sh
         using var journal = new SimulatedJournal(_node.Services.GetRequiredService<Database>(), id);
         journal.Now = DateTimeOffset.UtcNow.AddHours(-1);
         journal.Write(new SubscriptionPaused(journal.Now));
-        for (var i = 0; i < 3; i++)
+        // More deliveries than the replay reads with one statement.
+        for (var i = 0; i < 150; i++)
         {
             journal.Deliver(journal.Accept(1));
         }
@@ -110,7 +111,7 @@ public sealed class OverlappingActionTests(SharedNode shared) : IClassFixture<Sh
 
         var reply = await replayer.BetweenAsync(id, range, default);
 
-        Assert.Equal((1, 2), (reply.Value!.Queued, reply.Value.Expired));
+        Assert.Equal((1, 149), (reply.Value!.Queued, reply.Value.Expired));
     }
 
     [Fact]

@@ -70,6 +70,24 @@ window.focusError = (formId, text) => {
   return !!place;
 };
 
+// A warning takes its space from the bottom of the form, which may be where the user was typing.
+(() => {
+  const warnings = document.getElementsByClassName('conflicts');
+  let field;
+  let shown;
+  for (const type of ['focusin', 'input']) {
+    addEventListener(type, ({ target }) => { if (target.matches('.mud-dialog :is(input, textarea)')) field = target; }, true);
+  }
+
+  new MutationObserver(() => {
+    if (warnings[0] === shown) return;
+    shown = warnings[0];
+    if (!shown || !field) return;
+    // A text area can be taller than the remaining space, and its text is at the top.
+    (field.closest('.mud-input-control') ?? field).scrollIntoView({ block: field.matches('textarea') ? 'start' : 'center' });
+  }).observe(document.documentElement, { subtree: true, childList: true });
+})();
+
 // On a phone, the subscription's tabs are off the screen, so navigating alone would seem to do nothing.
 window.showTab = url => {
   Blazor.navigateTo(url);

@@ -43,7 +43,7 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task Save_stops_once_if_a_colleague_has_changed_the_transformation()
+    public async Task A_colleagues_transformation_is_replaced_only_after_a_warning()
     {
         const string id = "strict-2";
         const string mine = "{ext_uid: user.ext_uid || user.id}";
@@ -66,8 +66,9 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
         await Expect(Window.Labelled("Transformation")).ToHaveValueAsync(mine);
         Assert.Equal(theirs, (await Customers.ViewAsync(id)).GetProperty("transformation").GetString());
         await Window.ShootAsync("transformation-conflict", isWhole: false);
-        await Window.By(AriaRole.Button, "Save").ClickAsync();
+        await Window.By(AriaRole.Button, "Save anyway").ClickAsync();
         await Window.SaysAsync("Replay parked");
+        await Expect(Window.By(AriaRole.Button, "Save anyway")).ToHaveCountAsync(0);
         Assert.Equal(mine, (await Customers.ViewAsync(id)).GetProperty("transformation").GetString());
         Window.AssertQuiet();
     }

@@ -11,9 +11,13 @@ public sealed class SettingsEditorTests(DashboardCluster cluster, Chromium chrom
 
     private ILocator Save => Window.By(AriaRole.Button, "Save");
 
+    private ILocator SaveAnyway => Window.By(AriaRole.Button, "Save anyway");
+
+    private ILocator CurrentSettings => Window.By(AriaRole.List, "Current settings");
+
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task Save_stops_once_if_a_colleague_has_changed_the_filter()
+    public async Task A_colleagues_filter_is_replaced_only_after_a_warning()
     {
         await OpenAsync("edited-1", "Edit filter");
         await Window.Labelled("Selected lessons").CheckAsync();
@@ -22,13 +26,13 @@ public sealed class SettingsEditorTests(DashboardCluster cluster, Chromium chrom
 
         await Save.ClickAsync();
 
-        await Expect(Dialog.GetByRole(AriaRole.List, new() { Name = "Current settings" })).ToContainTextAsync("Lesson 2000");
+        await Expect(CurrentSettings).ToContainTextAsync("Lesson 2000");
         await Expect(Window.Labelled("Lesson IDs")).ToHaveValueAsync("3000");
         Assert.Contains("2000", await ReadAsync("edited-1", "filter"), StringComparison.Ordinal);
         await Window.AssertAccessibleAsync();
         await Window.ShootAsync("filter-conflict", isWhole: false);
         await Window.Labelled("Lesson IDs").FillAsync("2000, 3000");
-        await Window.LeaveDialogAsync("Save");
+        await Window.LeaveDialogAsync("Save anyway");
         Assert.Equal("""contains(`["2000","3000"]`, lesson.id)""", await ReadAsync("edited-1", "filter"));
         Window.AssertQuiet();
     }
@@ -57,9 +61,88 @@ public sealed class SettingsEditorTests(DashboardCluster cluster, Chromium chrom
         await Expect(token).ToHaveValueAsync("Bearer for-the-old-host");
         Assert.Equal("False", await ReadAsync(id, "authorization_set"));
         await Window.ShootAsync("settings-conflict", isWhole: false);
-        await Window.LeaveDialogAsync("Save");
+        await Window.LeaveDialogAsync("Save anyway");
         Assert.Equal("True", await ReadAsync(id, "authorization_set"));
         Assert.Equal(Endpoint.UrlOf("elsewhere"), await ReadAsync(id, "callback_url"));
+    }
+
+    [Fact]
+    public async Task Neither_Save_nor_a_reload_accepts_a_warning()
+    {
+        var url = Window.Labelled("Callback URL");
+        await OpenAsync("edited-5", "Settings");
+        await url.FillAsync(Endpoint.UrlOf("mine"));
+        await ChangeAsync("edited-5", new { callback_url = Endpoint.UrlOf("theirs") });
+        await url.PressAsync("Enter");
+        await Window.SaysAsync("Not saved");
+
+        // The form shows this change once the second save has stopped.
+        await ChangeAsync("edited-5", new { transformation = "user" });
+        await Save.ClickAsync();
+        await Expect(Window.Labelled("Transformation")).ToHaveValueAsync("user");
+        await Window.Page.ReloadAsync();
+        await Save.ClickAsync();
+
+        await Expect(CurrentSettings).ToContainTextAsync(Endpoint.UrlOf("theirs"));
+        Assert.Equal(Endpoint.UrlOf("theirs"), await ReadAsync("edited-5", "callback_url"));
+    }
+
+    [Fact]
+    public async Task Save_anyway_accepts_only_what_its_warning_lists()
+    {
+        await OpenAsync("edited-6", "Settings");
+        await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("mine"));
+        await ChangeAsync("edited-6", new { callback_url = Endpoint.UrlOf("first") });
+        await Save.ClickAsync();
+        await Expect(CurrentSettings).ToContainTextAsync(Endpoint.UrlOf("first"));
+
+        await ChangeAsync("edited-6", new { callback_url = Endpoint.UrlOf("second"), authorization = "Bearer theirs" });
+        await SaveAnyway.ClickAsync();
+        await Expect(CurrentSettings).ToContainTextAsync(Endpoint.UrlOf("second"));
+
+        await Window.Labelled("Authorization header").FillAsync("Bearer mine");
+        await SaveAnyway.ClickAsync();
+        await Expect(CurrentSettings).ToContainTextAsync("Authorization header");
+        Assert.Equal(Endpoint.UrlOf("second"), await ReadAsync("edited-6", "callback_url"));
+
+        await Window.LeaveDialogAsync("Save anyway");
+        Assert.Equal(Endpoint.UrlOf("mine"), await ReadAsync("edited-6", "callback_url"));
+        Window.AssertQuiet();
+    }
+
+    // 640 by 360 is a laptop's window at 200 % zoom.
+    [Theory]
+    [InlineData("Edit filter", BrowserWindow.Desk, 900)]
+    [InlineData("Edit filter", 640, 360)]
+    [InlineData("Edit filter", 320, 568)]
+    [InlineData("Settings", BrowserWindow.Desk, 900)]
+    [InlineData("Settings", 640, 360)]
+    [InlineData("Settings", BrowserWindow.Hand, 664)]
+    public async Task A_warning_leaves_the_field_visible_and_keeps_its_button_away_from_Save(string dialog, int width, int height)
+    {
+        var id = $"edited-7-{dialog.Length}-{width}";
+        var isFilter = dialog == "Edit filter";
+        var field = Window.Labelled(isFilter ? "Minimum score (%)" : "Authorization header");
+        await Window.Page.SetViewportSizeAsync(width, height);
+        await OpenAsync(id, dialog);
+        if (isFilter)
+        {
+            await Window.Labelled("Lessons with a minimum score").CheckAsync();
+        }
+
+        await field.FillAsync("90");
+        await ChangeAsync(id, new { filter = "score_percent >= `50`", callback_url = Endpoint.UrlOf("elsewhere") });
+        await Save.HoverAsync();
+        var clicked = (await Save.BoundingBoxAsync())!;
+
+        await Save.ClickAsync();
+
+        await Window.SaysAsync("Not saved");
+        await Window.ShootAsync($"conflict-{(isFilter ? "filter" : "settings")}-{width}", isWhole: false);
+        await Expect(field).ToBeInViewportAsync(new() { Ratio = 0.99f });
+        await Expect(SaveAnyway).ToBeInViewportAsync(new() { Ratio = 0.99f });
+        var button = (await SaveAnyway.BoundingBoxAsync())!;
+        Assert.True(button.X + button.Width < clicked.X, "Save anyway is to the left of where Save was");
     }
 
     [Fact]

@@ -83,6 +83,27 @@ public sealed class SettingsBaselineTests
     }
 
     [Fact]
+    public void A_URL_that_is_changed_back_after_a_warning_is_still_a_conflict()
+    {
+        var baseline = SettingsBaseline.From(Opened).MarkChanges(Theirs["Callback URL"]);
+
+        Assert.Equal("Callback URL", Assert.Single(baseline.FindConflicts(Opened, Mine["token"])).Label);
+        Assert.Empty(baseline.FindConflicts(Opened, Mine["scope"]));
+    }
+
+    [Fact]
+    public void Accepting_a_conflict_does_not_cover_another_certificate_with_the_same_subject()
+    {
+        var baseline = SettingsBaseline.From(Opened);
+        var renewed = Opened with { ClientCertificate = Certificate with { Pem = "renewed PEM" } };
+
+        var accepted = baseline.FindConflicts(Theirs["Client certificate"], Mine["certificate"]);
+
+        Assert.Equal(accepted, baseline.FindConflicts(Theirs["Client certificate"], Mine["certificate"]));
+        Assert.Single(baseline.FindConflicts(renewed, Mine["certificate"]).Except(accepted));
+    }
+
+    [Fact]
     public void After_a_conflict_the_form_shows_their_changes_and_saves_only_what_was_typed()
     {
         foreach (var current in Theirs.Values)

@@ -11,6 +11,9 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
 {
     private const int HashBytes = 8;
 
+    /// <summary>Stands in for a hash, and matches no value.</summary>
+    private const string Changed = "changed";
+
     internal static SettingsBaseline From(SubscriptionView view) => new(
         List(view, SettingsChange.None)
             .Where(setting => setting.Value is not null)
@@ -24,8 +27,23 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
         .. List(current, SettingsRules.Trim(change))
             .Where(setting => setting.IsReplaced || setting.GetsCredential)
             .Where(setting => Hash(setting.Value) != Hashes.GetValueOrDefault(setting.Key))
-            .Select(setting => new SettingConflict(setting.Label, setting.Shown ?? setting.Value, setting.IsReplaced)),
+            .Select(setting => new SettingConflict(setting.Label, setting.Shown ?? setting.Value, setting.IsReplaced)
+            {
+                Hash = Hash(setting.Value),
+            }),
     ];
+
+    /// <summary>
+    /// Makes each changed setting count as changed even if it is changed back, because the form now shows its new value.
+    /// </summary>
+    internal SettingsBaseline MarkChanges(SubscriptionView current)
+    {
+        var currentHashes = From(current).Hashes;
+        return new(Hashes.Keys.Union(currentHashes.Keys).ToDictionary(
+            key => key,
+            key => Hashes.GetValueOrDefault(key) == currentHashes.GetValueOrDefault(key) ? Hashes[key] : Changed,
+            StringComparer.Ordinal));
+    }
 
     private static List<Setting> List(SubscriptionView view, SettingsChange change)
     {
@@ -103,8 +121,12 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
     }
 }
 
-/// <summary>A setting that another user has changed while a form was open.</summary>
+/// <summary>A setting that has changed while a form was open.</summary>
 /// <param name="Label">The setting's label in the form.</param>
 /// <param name="Value">The current value; null if the setting was removed.</param>
 /// <param name="IsReplaced">Whether the save would replace the value. Otherwise it would send a credential to this URL.</param>
-public sealed record SettingConflict(string Label, string? Value, bool IsReplaced);
+public sealed record SettingConflict(string Label, string? Value, bool IsReplaced)
+{
+    /// <summary>Tells apart values that are shown alike, such as two certificates with one subject.</summary>
+    internal string? Hash { get; init; }
+}

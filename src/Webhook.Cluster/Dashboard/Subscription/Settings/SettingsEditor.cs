@@ -5,11 +5,13 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Dashboard.Subscription;
 
 /// <summary>
-/// Base class for dialogs that edit settings. A save that would undo another user's change stops once, to say so.
+/// Base class for dialogs that edit settings. A save that would undo a newer change stops until the user accepts that.
 /// </summary>
 public abstract class SettingsEditor : ChangeDialog
 {
-    /// <summary>The settings that the user has seen.</summary>
+    private IReadOnlyList<SettingConflict> _accepted = [];
+
+    /// <summary>The settings that the form started from.</summary>
     private protected SettingsBaseline Baseline
     {
         get => field ??= SettingsBaseline.From(View);
@@ -17,34 +19,47 @@ public abstract class SettingsEditor : ChangeDialog
     }
 
     /// <summary>Why the latest save stopped; empty if it did not.</summary>
-    private protected IReadOnlyList<SettingConflict> Conflicts { get; set; } = [];
+    private protected IReadOnlyList<SettingConflict> Conflicts { get; private set; } = [];
+
+    private protected abstract Task SaveAsync();
+
+    /// <summary>Accepts the conflicts that the warning lists. Any other conflict stops the save again.</summary>
+    private protected Task SaveAnywayAsync()
+    {
+        _accepted = Conflicts;
+        return SaveAsync();
+    }
 
     /// <summary>Returns null if the save has ended with <see cref="Conflicts"/> or an error.</summary>
     private protected async Task<SettingsSaved?> TrySaveAsync(SettingsChange change)
     {
-        Conflicts = [];
         if (await RunAsync(Operations.ReadAsync(Caller, View.Id)) is not { Value.View: { } current })
         {
             return null;
         }
 
         // Otherwise the save is rejected anyway.
-        if (current.Generation == View.Generation && current.Phase != Phase.Cancelled)
+        var isSameSubscription = current.Generation == View.Generation && current.Phase != Phase.Cancelled;
+        var conflicts = isSameSubscription ? Baseline.FindConflicts(current, change) : [];
+        if (conflicts.Except(_accepted).Any())
         {
-            Conflicts = Baseline.FindConflicts(current, change);
-        }
+            // Replacing a warning with an equal one would drop a click on its button.
+            if (!conflicts.SequenceEqual(Conflicts))
+            {
+                Conflicts = conflicts;
+            }
 
-        if (Conflicts.Count > 0)
-        {
-            Baseline = SettingsBaseline.From(current);
+            Baseline = Baseline.MarkChanges(current);
             OnConflict(current);
             return null;
         }
 
+        Conflicts = [];
         var saved = (await RunAsync(Operations.PutAsync(Caller, View, change))).Value;
         if (saved is not null)
         {
             Baseline = SettingsBaseline.From(saved.View);
+            _accepted = [];
         }
 
         return saved;

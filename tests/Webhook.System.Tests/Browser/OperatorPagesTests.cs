@@ -104,7 +104,13 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Customers.WaitForPhaseAsync(Window, "made-1", "Cancelled");
         await Window.OpenDialogAsync("Reactivate");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
-        await Window.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Reactivate", Exact = true }).ClickAsync();
+        await Window.Page.SetViewportSizeAsync(640, 360);
+        var reactivate = Window.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Reactivate" });
+        var clicked = (await reactivate.BoundingBoxAsync())!;
+        await reactivate.ClickAsync();
+        var deliver = (await Window.By(AriaRole.Button, "Deliver to new URL").BoundingBoxAsync())!;
+        await Window.ShootAsync("reactivate-question", isWhole: false);
+        Assert.True(deliver.X + deliver.Width < clicked.X, "a second click on Reactivate cannot answer the question");
         await Window.By(AriaRole.Button, "Delete events").ClickAsync();
         await Window.By(AriaRole.Button, "Keep events").ClickAsync();
         await Window.LeaveDialogAsync("Deliver to new URL");

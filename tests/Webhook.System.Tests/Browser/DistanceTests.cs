@@ -207,6 +207,44 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
         await Expect(Dialogs).ToHaveCountAsync(1);
     }
 
+    [Theory]
+    [InlineData("Enter")]
+    [InlineData("Cancel")]
+    [InlineData("Escape")]
+    public async Task Closed_settings_leave_no_draft_although_renders_are_late(string exit)
+    {
+        var id = $"distant-9-{exit}";
+        Task<string?> ReadDraftAsync() => Window.Page.EvaluateAsync<string?>($"sessionStorage.getItem('settings-draft/{id}')");
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"));
+        await OpenAsync(id);
+        await Window.OpenDialogAsync("Settings");
+        await Window.Labelled("Callback URL").FocusAsync();
+        Link.RoundTrip = TimeSpan.FromMilliseconds(800);
+
+        // Blazor stops rendering after ten unacknowledged renders. Constant typing therefore makes the dialog outlive its result.
+        await Window.Labelled("Callback URL").EvaluateAsync("""
+            field => {
+              const url = field.value;
+              setInterval(() => {
+                field.value = url + Date.now();
+                field.dispatchEvent(new Event('input', { bubbles: true }));
+              }, 25);
+            }
+            """);
+        await Eventually.TrueAsync(async () => await ReadDraftAsync() is not null, "the draft is stored");
+        await Link.StallAsync(async () =>
+        {
+            await TypeAsync("0123456789");
+            await (exit == "Cancel" ? Button("Cancel").ClickAsync() : PressAsync(exit));
+        });
+        await Expect(Dialogs).ToHaveCountAsync(0);
+
+        // Whatever the closed dialog has sent arrives before the next dialog.
+        Link.RoundTrip = TimeSpan.Zero;
+        await Window.OpenDialogAsync("Edit filter");
+        Assert.Null(await ReadDraftAsync());
+    }
+
     private ILocator Button(string name) => Window.By(AriaRole.Button, name);
 
     private Task PressAsync(string key) => Window.Page.Keyboard.PressAsync(key);

@@ -156,8 +156,8 @@ internal sealed class ImportPlan
     }
 
     /// <summary>
-    /// Describes a change since planning after which the steps could reactivate a customer who has left, or send credentials to a
-    /// URL that they were not meant for. Returns null if there is none.
+    /// Describes a change since planning after which the steps could reactivate a customer who has left, send credentials to a
+    /// URL that they were not meant for, or replace a newer setting. Returns null if there is none.
     /// </summary>
     /// <param name="latest">The subscription as the API returns it now; null if it does not exist.</param>
     public string? FindConflict(JsonObject? latest)
@@ -192,7 +192,9 @@ internal sealed class ImportPlan
             return "The OAuth token URL was changed";
         }
 
-        return null;
+        var replaced = Settings.Select(setting => setting.Key)
+            .FirstOrDefault(name => !JsonNode.DeepEquals(latest[name], _original[name]));
+        return replaced is null ? null : $"The setting {replaced} was changed";
     }
 
     private void AddWarning(string? text)

@@ -93,6 +93,16 @@ public sealed class ImportOverlapTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task A_change_of_two_settings_is_not_undone_by_half()
+    {
+        await PutAsync(new { callback_url = Url, filter = "lesson.id == '7'" });
+        var plans = await PlanAsync($"id,filter,max_in_flight\n{_id},lesson.id == '7',2");
+        await PutAsync(new { filter = "lesson.id == '8'", max_in_flight = 7 });
+
+        await AssertNotAppliedAsync(plans, "max_in_flight");
+    }
+
+    [Fact]
     public async Task A_pause_a_new_event_and_another_setting_do_not_fail_the_row()
     {
         await PutAsync(new { callback_url = Url });
@@ -142,7 +152,7 @@ public sealed class ImportOverlapTests(SharedNode shared) : IClassFixture<Shared
 
     private async Task<string[]> ReadStateAsync()
     {
-        string[] fields = ["phase", "callback_url", "authorization_set", "oauth", "contact_email"];
+        string[] fields = ["phase", "callback_url", "authorization_set", "oauth", "contact_email", "max_in_flight"];
         var view = await shared.Node.GetAsync(Route);
         return [.. view.EnumerateObject().Where(field => fields.Contains(field.Name)).Select(field => $"{field}")];
     }

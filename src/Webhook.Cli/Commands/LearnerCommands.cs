@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Webhook.Domain;
 using static Webhook.Cli.JsonText;
 
@@ -75,17 +76,20 @@ internal static class LearnerCommands
 
             void Print(JsonElement page)
             {
-                if (ApiConnection.PrintsJson(parsed))
-                {
-                    ConsoleOutput.Json(page);
-                    return;
-                }
-
                 // A page can repeat the events of earlier pages.
                 var events = page.GetProperty("events").EnumerateArray().Where(e => !listed.Contains(Identify(e))).ToList();
                 listed.UnionWith(events.Select(Identify));
                 count += events.Count;
-                PrintErased(events, page.GetProperty("unanswered"));
+                if (ApiConnection.PrintsJson(parsed))
+                {
+                    var json = JsonObject.Create(page)!;
+                    json["events"] = JsonSerializer.SerializeToNode(events);
+                    ConsoleOutput.Json(JsonSerializer.SerializeToElement(json));
+                }
+                else
+                {
+                    PrintErased(events, page.GetProperty("unanswered"));
+                }
             }
         });
         return new Command("learner", "Find or erase a learner's events") { ApiConnection.Output, find, erase };

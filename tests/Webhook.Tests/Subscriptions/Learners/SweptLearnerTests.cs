@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Learners;
@@ -99,10 +100,11 @@ public sealed class SweptLearnerTests(SharedNode shared) : IClassFixture<SharedN
 
         var found = await CommandRunner.RunAsync(["learner", "find", "--limit", "1", .. options]);
         var preview = await CommandRunner.RunAsync(["learner", "erase", "--dry-run", .. options]);
+        var json = await CommandRunner.RunAsync(["learner", "erase", "--dry-run", "--output", "json", .. options]);
 
         Assert.Matches("(?s)4 events.*newest 1", found.Error);
         Assert.Contains("4 events would be erased", preview.Output, StringComparison.Ordinal);
-        Assert.Single(preview.Output.Split('\n'), line => line.Contains("first", StringComparison.Ordinal));
+        Assert.All([preview.Output, json.Output], output => Assert.Single(Regex.Matches(output, "first")));
     }
 
     private static async Task SweepAsync(ApiNode node, string id)

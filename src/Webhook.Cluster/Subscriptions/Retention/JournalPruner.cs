@@ -54,6 +54,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             await DiscardAsync(deletion);
             if (deletion.WrittenBefore is { } time)
             {
+                await DeleteFormerResponsesAsync(deletion, time);
                 await DeleteExpiredAsync(deletion, time);
             }
         }
@@ -82,6 +83,31 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
         if (found == 0)
         {
             throw new InvalidOperationException($"No snapshot covers record {deletion.UpTo}.");
+        }
+    }
+
+    /// <summary>
+    /// A previous owner's events get no summary, so an erasure could not find a response that outlives its event's payload.
+    /// Such responses have expired too. Later ones belong to a late delivery or a drop, whose record identifies the learner.
+    /// </summary>
+    private async Task DeleteFormerResponsesAsync(PayloadDeletion deletion, DateTimeOffset writtenBefore)
+    {
+        var id = deletion.SubscriptionId;
+        var former = new RecordRange(1, deletion.CreationRecord - 1);
+        var lastExpired = await _journal.FindLastBeforeAsync(id, former, writtenBefore, CancellationToken.None);
+        var lastResponse = await _journal.FindLastBeforeAsync(
+            id, former with { First = lastExpired + 1 }, writtenBefore + RetentionRules.LateAfter, CancellationToken.None);
+        await foreach (var row in _journal.ReadAsync(new(id, lastExpired + 1, lastResponse, JournalRecords.WithPersonalData)))
+        {
+            var attempts = (TryRead(row)?.Parts ?? []).SelectMany(HistoryEntry.In)
+                .Where(entry => entry.Attempt?.PayloadRecord <= lastExpired)
+                .Select(entry => new EventKey(entry.EventId, At: null))
+                .ToHashSet();
+            if (attempts.Count > 0)
+            {
+                await database.WriteAsync(connection =>
+                    RewriteAsync(connection, id, row.SequenceNumber, record => PayloadRemoval.Erase(record, attempts.Contains)));
+            }
         }
     }
 

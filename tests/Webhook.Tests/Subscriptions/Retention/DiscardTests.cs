@@ -68,6 +68,28 @@ public sealed class DiscardTests : IDisposable
         Assert.Equal((1, 1), (await CountAsync(database, "Unknown user"), await CountAsync(database, "learner-")));
     }
 
+    [Fact]
+    public async Task A_response_to_a_previous_owners_event_does_not_outlive_the_payload_by_which_an_erasure_finds_it()
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        using var journal = new SimulatedJournal(database, "a");
+        var expired = journal.Accept(1)[0];
+        journal.Now += TimeSpan.FromHours(5);
+        var recent = journal.Accept(1)[0];
+        Refuse(journal, expired);
+        Refuse(journal, recent);
+        journal.Deliver(expired, recent);
+        journal.Create();
+        await journal.FlushAsync();
+        Assert.Equal((2, 2), (await CountAsync(database, "Unknown user"), await CountAsync(database, "learner-")));
+
+        journal.Now = SimulatedJournal.Start.AddDays(3).AddHours(7);
+        await journal.SweepAsync();
+
+        Assert.Equal((1, 1), (await CountAsync(database, "Unknown user"), await CountAsync(database, "learner-")));
+        Assert.Equal(1, await CountAsync(database, "learner-2"));
+    }
+
     private static void Refuse(SimulatedJournal journal, QueuedEvent e)
     {
         var attempt = new AttemptRecord(

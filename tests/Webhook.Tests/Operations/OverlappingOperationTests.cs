@@ -1,7 +1,4 @@
-using Akka.Actor;
-using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Actors;
 using Webhook.Cluster.Dashboard.Subscriptions;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
@@ -193,30 +190,5 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
     private SubscriptionOperations OperationsWith(SubscriptionClient client) =>
         Create<SubscriptionOperations>(client, Create<SettingsWriter>(client));
 
-    /// <summary>Creates a client that holds its first message of a type back until <paramref name="change"/> is done.</summary>
-    private SubscriptionClient Before<TMessage>(Func<Task> change)
-    {
-        var region = Get<IRequiredActor<SubscriptionActor>>().ActorRef;
-        var once = new Lazy<Task>(change);
-        var proxy = _node.System.ActorOf(Props.Create(() => new Proxy<TMessage>(region, once)));
-        return Create<SubscriptionClient>(new Region(proxy));
-    }
-
-    private sealed class Proxy<TMessage> : ReceiveActor
-    {
-        public Proxy(IActorRef region, Lazy<Task> change)
-        {
-            ReceiveAsync<TMessage>(async message =>
-            {
-                await change.Value;
-                region.Forward(message);
-            });
-            ReceiveAny(region.Forward);
-        }
-    }
-
-    private sealed record Region(IActorRef ActorRef) : IRequiredActor<SubscriptionActor>
-    {
-        public Task<IActorRef> GetAsync(CancellationToken cancellationToken = default) => Task.FromResult(ActorRef);
-    }
+    private SubscriptionClient Before<TMessage>(Func<Task> change) => OvertakenClient.Create<TMessage>(_node, change);
 }

@@ -98,6 +98,45 @@ public sealed class OutcomeTests
     }
 
     [Theory]
+    [InlineData(422, "60", "999", "1614261660", false)]
+    [InlineData(500, "60", "1", "1614261662", false)]
+    [InlineData(422, "60", "999", "1614261658.25", false)]
+    [InlineData(422, "Thu, 25 Feb 2021 14:01:00 GMT", "999", "1614261660", false)]
+    [InlineData(422, "60", "999", "1614261662.5", true)]
+    [InlineData(422, "60", "999", "1614261657", true)]
+    [InlineData(422, "60", "999", "60", true)]
+    [InlineData(422, "60", "999", "soon", true)]
+    [InlineData(422, "60", "0", "1614261660", true)]
+    [InlineData(422, "60", "", "1614261660", true)]
+    [InlineData(403, "60", "999", "1614261660", true)]
+    [InlineData(429, "60", "999", "1614261660", true)]
+    [InlineData(503, "60", "999", "1614261660", true)]
+    public async Task Retry_After_is_ignored_if_it_only_reports_a_rate_limiters_window(
+        int status, string retryAfter, string remaining, string reset, bool asksForWait)
+    {
+        await using var endpoint = new RawEndpoint(
+            $"HTTP/1.1 {status} Error\r\nDate: Thu, 25 Feb 2021 14:00:00 GMT\r\nRetry-After: {retryAfter}\r\n"
+            + $"X-RateLimit-Remaining: {remaining}\r\nX-RateLimit-Reset: {reset}\r\nContent-Length: 0\r\n\r\n");
+
+        var result = await Posting.PostAsync(endpoint.Url);
+
+        Assert.Equal(asksForWait ? TimeSpan.FromSeconds(60) : null, result.RetryAfter);
+    }
+
+    [Fact]
+    public void A_rate_limiters_window_is_compared_with_our_clock_if_the_response_has_no_date()
+    {
+        var now = DateTimeOffset.FromUnixTimeSeconds(1_614_261_600);
+        using var response = new HttpResponseMessage(HttpStatusCode.UnprocessableEntity);
+        response.Headers.Add("Retry-After", "60");
+        response.Headers.Add("X-RateLimit-Remaining", "999");
+        response.Headers.Add("X-RateLimit-Reset", "1614261660");
+
+        Assert.Null(ResponseReader.RetryAfter(response, now));
+        Assert.Equal(TimeSpan.FromSeconds(60), ResponseReader.RetryAfter(response, now.AddSeconds(3)));
+    }
+
+    [Theory]
     [InlineData("")]
     [InlineData("HTTP/1.1 20")]
     [InlineData("HTTP/1.1 100 Continue\r\n\r\n")]

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Webhook.Domain;
 
 namespace Webhook.Delivery;
@@ -15,8 +16,12 @@ internal static class ResponseReader
     /// </summary>
     private static readonly TimeSpan ToleratedSkew = TimeSpan.FromMinutes(1);
 
+    /// <summary>A rate limiter rounds its headers to seconds, and so does <c>Date</c>.</summary>
+    private const double ResetToleranceSeconds = 2;
+
     /// <summary>
-    /// The delay that <c>Retry-After</c> requests, never negative and not capped. Null if the header is missing or invalid.
+    /// The delay that <c>Retry-After</c> requests, never negative and not capped. Null if the header is missing or invalid, or
+    /// only reports a rate limiter's window.
     /// </summary>
     public static TimeSpan? RetryAfter(HttpResponseMessage response, DateTimeOffset now)
     {
@@ -26,9 +31,30 @@ internal static class ResponseReader
         }
 
         // A date is relative to the endpoint's clock, which may be skewed.
-        var wait = header.Delta ?? header.Date - (response.Headers.Date ?? now);
+        var sentAt = response.Headers.Date ?? now;
+        var wait = header.Delta ?? header.Date!.Value - sentAt;
+        if (ReportsOnlyWindow(response, waitEnd: (sentAt - DateTimeOffset.UnixEpoch + wait).TotalSeconds))
+        {
+            return null;
+        }
+
         return wait < TimeSpan.Zero ? TimeSpan.Zero : wait;
     }
+
+    /// <summary>
+    /// Flask-Limiter and slowapi add the end of their window to every response, even far below the limit. Waiting for it would
+    /// let one bad event hold up all others.
+    /// </summary>
+    private static bool ReportsOnlyWindow(HttpResponseMessage response, double waitEnd) =>
+        (int)response.StatusCode is not (403 or 429 or 503)
+        && response.NumberOf("X-RateLimit-Remaining") > 0
+        && response.NumberOf("X-RateLimit-Reset") is { } reset
+        && Math.Abs(reset - waitEnd) <= ResetToleranceSeconds;
+
+    private static double? NumberOf(this HttpResponseMessage response, string header) =>
+        double.TryParse(response.HeaderOf(header), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : null;
 
     /// <summary>The name of the firewall that responded in place of the endpoint; null if none did.</summary>
     public static string? FindFirewall(HttpResponseMessage response) => FirewallChallenge.Find(response.HeaderOf);

@@ -12,11 +12,11 @@ internal sealed class EndpointAuthority : IDisposable
     private readonly X509Certificate2 _certificate;
 
     /// <summary>An authority that signs itself, or an intermediate one of <paramref name="parent"/>.</summary>
-    public EndpointAuthority(EndpointAuthority? parent = null, string name = "Endpoint authority")
+    public EndpointAuthority(EndpointAuthority? parent = null, string? name = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(
-            parent is null ? $"CN={name}" : "CN=Intermediate authority", key, HashAlgorithmName.SHA256);
+        name ??= parent is null ? "Endpoint authority" : "Intermediate authority";
+        var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         if (parent is null)
         {
@@ -24,7 +24,8 @@ internal sealed class EndpointAuthority : IDisposable
             return;
         }
 
-        using var issued = request.Create(parent._certificate, Now.AddDays(-29), Now.AddDays(29), RandomNumberGenerator.GetBytes(16));
+        using var issued = request.Create(
+            parent._certificate, Now.AddDays(-29), Now.AddDays(29), RandomNumberGenerator.GetBytes(16));
         _certificate = issued.CopyWithPrivateKey(key);
     }
 

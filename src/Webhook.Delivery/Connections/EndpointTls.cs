@@ -338,10 +338,13 @@ internal sealed class EndpointTls
                     $"is not valid until {FormatDate(leaf.NotBefore)} (NotTimeValid)",
                 X509ChainStatusFlags.NotTimeValid =>
                     "has an issuer certificate that is expired or not yet valid (NotTimeValid)",
-                X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain when hasTrustedCa =>
+                X509ChainStatusFlags.PartialChain =>
+                    "is not trusted: either an intermediate certificate is missing and the server must send the full chain, or "
+                    + $"it comes from a private CA that is not set as the {ErrorPhrase.TrustedCa} ({flag})",
+                X509ChainStatusFlags.UntrustedRoot when hasTrustedCa =>
                     $"is not trusted: its chain leads to neither the {ErrorPhrase.TrustedCa} in the settings nor a public CA "
                     + $"({flag})",
-                X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain =>
+                X509ChainStatusFlags.UntrustedRoot =>
                     "is not trusted: it is self-signed or issued by a private CA that is not set as the "
                     + $"{ErrorPhrase.TrustedCa} ({flag})",
                 _ => $"is invalid ({flag})",

@@ -160,6 +160,21 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
 
     [Fact]
     [Trait("Category", "Gate")]
+    public async Task Missing_second_intermediate_is_named_before_a_private_CA()
+    {
+        using var second = new EndpointAuthority(_authority, "Second intermediate");
+        using var first = new EndpointAuthority(second, "First intermediate");
+        using var sent = first.Certificate;
+        await using var endpoint = await TlsEndpoint.StartAsync(first.Issue(), sent);
+
+        var error = (await TestAsync("half-chain", endpoint.Url)).GetProperty("error").GetString();
+
+        Assert.Matches("intermediate.*private CA.*trusted CA", error);
+        Assert.DoesNotContain("self-signed", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
     public async Task Untrusted_remoting_certificate_triggers_no_downloads()
     {
         using var folder = new TempFolder();

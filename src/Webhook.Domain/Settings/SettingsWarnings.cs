@@ -102,6 +102,7 @@ public static class SettingsWarnings
             change.CallbackUrl.Value is { } url ? ForUrl(url) : null,
             ForSecret("The header value", change.Authorization.Value, AuthorizationRules, now),
             .. (change.Headers.Value ?? HeaderCollection.None).Select(h => ForCustomHeader(h.Key, h.Value, now)),
+            .. (change.Headers.Value ?? HeaderCollection.None).Where(h => h.Value is not null).Select(h => ForHeaderName(h.Key)),
             ForSecret("The client secret", change.OAuth.Value?.ClientSecret.Value, HeaderRules, now),
         ];
         return string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null;
@@ -109,6 +110,12 @@ public static class SettingsWarnings
 
     /// <summary>Returns the warning for a callback URL; null if there is none.</summary>
     public static string? ForUrl(string url) => First(UrlRules, url) is { } warning ? $"The callback URL {warning}" : null;
+
+    private static string? ForHeaderName(string name) =>
+        name.Contains('_', StringComparison.Ordinal)
+            ? $"The header name {name} has an underscore, and nginx and other servers drop such headers by default. Use a hyphen "
+                + "unless the endpoint expects this name."
+            : null;
 
     private static string? ForCustomHeader(string name, Secret? secret, DateTimeOffset now) =>
         secret is { IsEncrypted: false } && secret.Value.StartsWith($"{name}:", StringComparison.OrdinalIgnoreCase)

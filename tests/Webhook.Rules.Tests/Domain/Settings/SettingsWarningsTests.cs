@@ -115,6 +115,20 @@ public sealed class SettingsWarningsTests
         Assert.Null(SettingsWarnings.For(SettingsChange.None with { OAuth = OAuthChange.None with { ClientSecret = new Secret(value) } }, Now));
     }
 
+    [Theory]
+    [InlineData("abc", "^The header name api_key has an underscore")]
+    [InlineData("<token>", "placeholder.*underscore")]
+    public void An_underscore_in_a_header_name_causes_a_warning_that_hides_no_other(string value, string warning)
+    {
+        var change = SettingsChange.None with { Headers = HeaderCollection.None.With("api_key", new Secret(value)) };
+        Assert.Matches(warning, SettingsWarnings.For(change, Now));
+    }
+
+    [Fact]
+    public void Removing_a_header_with_an_underscore_causes_no_warning() =>
+        Assert.Null(
+            SettingsWarnings.For(SettingsChange.None with { Headers = HeaderCollection.None.With("api_key", null) }, Now));
+
     [Fact]
     public void A_custom_header_value_that_repeats_the_name_causes_a_warning() =>
         AssertWarns(SettingsChange.None with { Headers = HeaderCollection.None.With("X-Api-Key", new Secret("x-api-key: abc")) }, "header's name");

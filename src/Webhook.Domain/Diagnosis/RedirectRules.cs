@@ -10,8 +10,11 @@ namespace Webhook.Domain;
 public sealed partial record EndpointRedirect(int Status, Uri From, Uri To, bool SetsCookie)
 {
     /// <summary>Whether the target has the same path, ignoring case and a trailing slash.</summary>
-    internal bool IsSamePath =>
+    private bool IsSamePath =>
         To.AbsolutePath.TrimEnd('/').Equals(From.AbsolutePath.TrimEnd('/'), StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether the target is clearly the same endpoint at another URL.</summary>
+    internal bool IsMove => IsSamePath || (Status is 301 or 307 or 308 && To.AbsolutePath.Length > 1);
 
     /// <summary>Whether the redirect loops back to the callback URL, possibly over plain HTTP.</summary>
     internal bool IsLoop =>
@@ -53,7 +56,9 @@ public static class RedirectRules
         (r => r.IsSignIn, ErrorKind.EndpointSetup,
             ", and the target is a sign-in page, which would return 200 and discard every event. Exempt the callback URL from "
             + "sign-in, and verify webhook signatures instead."),
-        (r => r.IsSamePath || (r.Status is 301 or 307 or 308 && r.To.AbsolutePath.Length > 1), ErrorKind.WrongUrl,
+        (r => r.IsMove && r.From.Scheme == Uri.UriSchemeHttps && r.To.Scheme == Uri.UriSchemeHttp, ErrorKind.WrongUrl,
+            ". If the endpoint has moved there, use the target's host and path in the callback URL, but keep https://."),
+        (r => r.IsMove, ErrorKind.WrongUrl,
             ". If the endpoint has moved there, make the target the callback URL."),
         (_ => true, ErrorKind.EndpointSetup,
             ". Make the endpoint return 2xx directly, or enter the URL of your webhook handler. A web page would return 200 and "

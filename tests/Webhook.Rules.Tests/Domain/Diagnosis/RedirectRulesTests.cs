@@ -48,4 +48,15 @@ public sealed class RedirectRulesTests
         Assert.Contains(Proposal, said, StringComparison.Ordinal);
         Assert.Equal(ErrorKind.WrongUrl, kind);
     }
+
+    [Theory]
+    [InlineData(302, "http://example.com/hook/")]
+    [InlineData(308, "http://example.com/api/v2/hook")]
+    public void A_move_to_plain_HTTP_gets_the_advice_to_keep_HTTPS(int status, string to)
+    {
+        var (kind, said) = RedirectRules.Explain(new EndpointRedirect(status, new Uri(Hook), new Uri(to), SetsCookie: false));
+        Assert.Contains("keep https://", said, StringComparison.Ordinal);
+        Assert.DoesNotContain(Proposal, said, StringComparison.Ordinal);
+        Assert.Equal(ErrorKind.WrongUrl, kind);
+    }
 }

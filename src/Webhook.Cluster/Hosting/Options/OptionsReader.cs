@@ -17,6 +17,9 @@ public static class OptionsReader
     /// <summary>The section from which Kestrel reads its HTTPS certificate.</summary>
     private const string KestrelCertificate = "Kestrel:Certificates:Default";
 
+    private static readonly string[] ListenVariables =
+        ["ASPNETCORE_URLS", "ASPNETCORE_HTTP_PORTS", "ASPNETCORE_HTTPS_PORTS", "DOTNET_URLS"];
+
     /// <summary>
     /// Reads the options from <paramref name="configuration"/> and collects all errors. Each error starts with the setting's name
     /// and a space, then states the problem and the fix. Errors never include an API key or a connection string.
@@ -63,6 +66,9 @@ public static class OptionsReader
                     + "and use Webhook:Remoting and Webhook:Cluster instead.");
         }
 
+        warnings.AddRange(
+            ListenVariables.Where(name => !string.IsNullOrEmpty(configuration[name]))
+                .Select(name => $"{name} is set, but the node ignores it. Set the listen address in Webhook:Http:Url."));
         if (!options.Delivery.Enabled)
         {
             warnings.Add("Webhook:Delivery:Enabled is false, so this node sends nothing and deletes no expired data.");

@@ -3,7 +3,7 @@ using Webhook.Cluster.Hosting.Options;
 
 namespace Webhook.Tests.Hosting;
 
-public sealed class ProxyVariableTests
+public sealed class IgnoredVariableTests
 {
     private const string Proxy = "http://name:hunter2@proxy.example.com:3128";
 
@@ -19,6 +19,13 @@ public sealed class ProxyVariableTests
     }
 
     [Theory]
+    [InlineData("ASPNETCORE_URLS", "http://0.0.0.0:80")]
+    [InlineData("ASPNETCORE_HTTP_PORTS", "80")]
+    public void An_ignored_listen_address_gets_a_warning_that_names_the_setting(string name, string value) =>
+        Assert.Matches($"{name}.*Webhook:Http:Url", Assert.Single(Warnings([$"{name}={value}"])));
+
+    [Theory]
+    [InlineData("ASPNETCORE_HTTP_PORTS=")]
     [InlineData("HTTPS_PROXY=")]
     [InlineData($"HTTPS_PROXY={Proxy}", $"Webhook:Delivery:Proxy={Proxy}")]
     public void An_empty_variable_or_a_configured_proxy_gets_no_warning(params string[] settings) =>

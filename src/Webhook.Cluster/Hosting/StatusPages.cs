@@ -6,6 +6,7 @@ using Webhook.Cluster.Dashboard;
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Hosting;
 
@@ -14,6 +15,8 @@ namespace Webhook.Cluster.Hosting;
 /// </summary>
 internal static class StatusPages
 {
+    private const int MaxQuotedPath = 200;
+
     private static readonly PathString[] NonPagePrefixes =
     [
         "/v1",
@@ -61,7 +64,9 @@ internal static class StatusPages
                     {
                         StatusCodes.Status400BadRequest =>
                             "The request is malformed or incomplete. Send it again with a standard HTTP client.",
-                        StatusCodes.Status404NotFound => "Unknown route. GET /openapi/v1.json lists all routes.",
+                        StatusCodes.Status404NotFound =>
+                            $"Unknown route “{Truncation.Shorten(context.Request.Path.ToUriComponent(), MaxQuotedPath)}”. "
+                                + "GET /openapi/v1.json lists all routes.",
                         StatusCodes.Status405MethodNotAllowed =>
                             $"This route does not support {context.Request.Method}. Use: {context.Response.Headers.Allow}.",
                         StatusCodes.Status408RequestTimeout => "Timed out waiting for the request. Send it again.",

@@ -18,6 +18,10 @@ internal sealed class OperationRunner(
     public static readonly CommandRejected NotVisible = new(
         CommandError.NotFound, null, "Your link is not valid for this subscription. Request a new link.");
 
+    /// <summary>What staff get instead of <see cref="NotVisible"/>, since they need no link.</summary>
+    private static readonly CommandRejected CreatedAgain = new(
+        CommandError.NotFound, null, "The subscription was cancelled and created again. Reload the page.");
+
     private const string Done = "done";
 
     /// <summary>The result logged when a change throws. The change may have been applied in full or in part.</summary>
@@ -47,7 +51,7 @@ internal sealed class OperationRunner(
                 : await work();
             outcome = result.Rejection?.Reason.ToString() ?? Done;
             operation = result.IsRejected || describe is null ? operation : describe(result.Value);
-            return result;
+            return isAllowed && result.Rejection == NotVisible && Policies.CanViewAll(user) ? CreatedAgain : result;
         }
         finally
         {

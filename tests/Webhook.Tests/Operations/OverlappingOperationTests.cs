@@ -111,7 +111,21 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
 
         var link = await customers.CreateLinkAsync(Operator, view, TimeSpan.FromHours(1), "");
 
-        Assert.Equal(OperationRunner.NotVisible, link.Rejection);
+        Assert.Contains("created again", link.Rejection?.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Only_staff_are_told_that_the_subscription_on_their_page_was_created_again()
+    {
+        var view = await CreateAsync();
+        await ReassignAsync();
+        var change = SettingsChange.None with { CallbackUrl = Url };
+
+        var staff = await Get<SubscriptionOperations>().PutAsync(Operator, view, change);
+        var customer = await Get<SubscriptionOperations>().PutAsync(CustomerOf(view), view, change);
+
+        Assert.Matches("created again.*Reload", staff.Rejection?.Detail);
+        Assert.Equal(OperationRunner.NotVisible, customer.Rejection);
     }
 
     [Fact]

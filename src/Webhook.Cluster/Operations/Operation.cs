@@ -52,6 +52,9 @@ internal sealed record Operation(string? Name, string Policy)
     /// <summary>Lists the discarded events for the audit entry. Called last, even if the operation fails halfway.</summary>
     public Func<string?>? ListDiscarded { get; init; }
 
+    /// <summary>The URL that the operation has saved. Only its host is logged, because the rest can be secret.</summary>
+    public string? CallbackUrl { get; init; }
+
     /// <summary>Whether a page may make this change to a cancelled subscription.</summary>
     public bool AllowsCancelled { get; private init; }
 

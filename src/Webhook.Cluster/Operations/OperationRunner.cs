@@ -133,6 +133,13 @@ internal sealed class OperationRunner(
                 outcome == Done ? AuditEntry.Done : AuditEntry.Unknown);
         }
 
+        if (Uri.TryCreate(operation.CallbackUrl, UriKind.Absolute, out var url))
+        {
+            _log.LogInformation(
+                "{By} set the callback URL of {Subscription} to the host {Host}",
+                isCustomer ? $"Customer ({source ?? key})" : $"Key {key}", id, url.IdnHost);
+        }
+
         audit.Add(
             isCustomer ? AuditEntry.PortalLink : key, change, id,
             string.Join(", ", new[] { operation.Detail, source }.OfType<string>()), isConfirmed: outcome == Done,

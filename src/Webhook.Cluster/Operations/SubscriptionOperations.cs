@@ -52,11 +52,15 @@ internal sealed class SubscriptionOperations(
             ? Operation.Create
             : (isForOperators ? Operation.ChangeOperatorSettings : Operation.ChangeSettings) with { Detail = change.Given };
         string? discarded = null;
-        return runner.RunAsync(
-            caller, operation, target, SaveAsync,
-            saved => saved.Created
+        return runner.RunAsync(caller, operation, target, SaveAsync, Describe);
+
+        Operation Describe(SettingsSaved saved)
+        {
+            var done = saved.Created
                 ? Operation.Create with { Detail = change.Pause ? "paused" : null, ListDiscarded = () => discarded }
-                : operation);
+                : operation;
+            return done with { CallbackUrl = change.CallbackUrl.IsGiven ? saved.View.CallbackUrl : null };
+        }
 
         async Task<Result<SettingsSaved>> SaveAsync()
         {
@@ -88,7 +92,8 @@ internal sealed class SubscriptionOperations(
     /// <summary>Creates an invited customer's subscription, unless the id has ever existed. Cannot be cancelled.</summary>
     public Task<Result<SubscriptionStored>> AcceptInvitationAsync(Caller caller, string id, SettingsChange change) =>
         runner.RunAsync(
-            caller, Operation.AcceptInvitation, id, () => settings.StoreAsync(new AcceptInvitation(id, change), default));
+            caller, Operation.AcceptInvitation, id, () => settings.StoreAsync(new AcceptInvitation(id, change), default),
+            stored => Operation.AcceptInvitation with { CallbackUrl = stored.View.CallbackUrl });
 
     public Task<Result<SigningSecretCreated>> RotateSecretAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>

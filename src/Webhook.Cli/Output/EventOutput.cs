@@ -81,7 +81,7 @@ internal static class EventOutput
         }
     }
 
-    /// <summary>Prints how refused events differ from accepted events, one difference per line.</summary>
+    /// <summary>Prints how refused events differ from delivered events, one difference per line.</summary>
     public static void PrintComparison(JsonElement compared)
     {
         foreach (var difference in compared.GetProperty("differences").EnumerateArray())
@@ -90,7 +90,7 @@ internal static class EventOutput
         }
 
         Console.WriteLine(
-            $"Compared {Text(compared.GetProperty("refused"))} refused and {Text(compared.GetProperty("accepted"))} accepted "
+            $"Compared {Text(compared.GetProperty("refused"))} refused and {Text(compared.GetProperty("accepted"))} delivered "
             + $"events{(compared.GetProperty("differences").GetArrayLength() == 0 ? "; found no clear difference" : "")}");
     }
 

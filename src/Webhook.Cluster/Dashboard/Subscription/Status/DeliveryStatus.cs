@@ -32,6 +32,8 @@ public enum Remedy
 public sealed record DeliveryStatus(
     string Tone, string Headline, string Explanation, string? Next, Remedy Remedy, ErrorKind ErrorKind = ErrorKind.Other)
 {
+    private const string TestsAreNotStored = "You can send a test at any time. Only real events change this status.";
+
     private const string PlatformIsBusy = "The platform is busy, and will deliver this queue when its turn comes.";
 
     private static readonly DeliveryStatus Unchecked = new(
@@ -117,12 +119,11 @@ public sealed record DeliveryStatus(
         return view switch
         {
             { Delivered: > 0, FailingSince: not null } => new(
-                "info", "Nothing has been delivered since the last failure", "Send a test to check your endpoint.", null,
-                Remedy.SendTest),
+                "info", "Nothing has been delivered since the last failure", TestsAreNotStored, null, Remedy.SendTest),
             { Delivered: > 0 } => new("good", "Deliveries are working", filtered, null, Remedy.None),
             { Undelivered: > 0 } => new("info", "Delivering the first events", "", null, Remedy.None),
             { Filtered: > 0 } => new("info", "No events have been delivered yet", filtered, null, Remedy.None),
-            _ => new("info", "Ready for the first event", "Send a test to check your endpoint.", null, Remedy.SendTest),
+            _ => new("info", "Ready for the first event", TestsAreNotStored, null, Remedy.SendTest),
         };
     }
 

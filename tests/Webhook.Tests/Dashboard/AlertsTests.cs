@@ -20,6 +20,14 @@ public sealed class AlertsTests
     [Fact]
     public void There_are_no_alerts_while_nodes_and_endpoints_are_healthy() => Assert.Empty(In(Overview()));
 
+    [Fact]
+    public void Nodes_are_healthy_whatever_the_customers_problems_but_only_with_proof()
+    {
+        Assert.True(Alerts.AreNodesHealthy(Overview(Normal with { Problems = With("suspended") })));
+        Assert.False(Alerts.AreNodesHealthy(Overview(Normal, second: null, Member(Second))));
+        Assert.False(Alerts.AreNodesHealthy(Overview() with { Table = null }));
+    }
+
     [Theory]
     [InlineData("Joining", "member: The node is Joining.")]
     [InlineData("Up", HealthGauges.Starting)]

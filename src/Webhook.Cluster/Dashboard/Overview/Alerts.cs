@@ -31,6 +31,10 @@ internal static class Alerts
             .OrderByDescending(t => t.Severity),
     ];
 
+    /// <summary>A failed count casts doubt on the database, although no node has reported a fault yet.</summary>
+    public static bool AreNodesHealthy(OverviewData overview) =>
+        !ForNodes(overview).Any() && (overview.Table is not null || overview.IsCounting);
+
     private static IEnumerable<Alert> ForOutboxes(OverviewData overview)
     {
         var silent = overview.Outboxes.Where(o => o.Silent).Select(o => new SilentOutbox(o.Id, o.UpdatedAt)).ToList();

@@ -136,8 +136,8 @@ internal sealed class OperationRunner(
         if (Uri.TryCreate(operation.CallbackUrl, UriKind.Absolute, out var url))
         {
             _log.LogInformation(
-                "{By} set the callback URL of {Subscription} to the host {Host}",
-                isCustomer ? $"Customer ({source ?? key})" : $"Key {key}", id, url.IdnHost);
+                "Callback URL of {Subscription} was set to the host {Host} by {By}", id, url.IdnHost,
+                isCustomer ? $"the customer ({source ?? key})" : key);
         }
 
         audit.Add(

@@ -27,9 +27,9 @@ public sealed class CallbackHostLogTests(SharedNode shared) : IClassFixture<Shar
 
         Assert.Collection(
             lines.Where(line => line.Contains("host", StringComparison.Ordinal)),
-            line => Assert.Matches($"invitation issued by sales.*{id}.* first.example.com$", line),
-            line => Assert.Matches($"link issued by ops.*{id}.* second.example.com$", line),
-            line => Assert.Matches($"staff.*{id}.* third.example.com$", line));
+            line => Assert.Matches($"{id}.* first.example.com .*invitation issued by sales", line),
+            line => Assert.Matches($"{id}.* second.example.com .*link issued by ops", line),
+            line => Assert.Matches($"{id}.* third.example.com .*staff", line));
         Assert.DoesNotContain(lines, line => line.Contains("hunter2", StringComparison.Ordinal));
     }
 

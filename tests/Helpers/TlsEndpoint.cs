@@ -51,7 +51,10 @@ internal sealed class TlsEndpoint : IAsyncDisposable
 
     public Uri Url => new(_app.Urls.Single());
 
-    /// <summary>Starts an endpoint with <paramref name="certificate"/>, which it disposes of; by default one that signs itself. It sends <paramref name="intermediates"/>, too.</summary>
+    /// <summary>
+    /// Starts an endpoint with <paramref name="certificate"/>, which it disposes of; by default one that signs itself. It sends
+    /// <paramref name="intermediates"/>, too.
+    /// </summary>
     public static async Task<TlsEndpoint> StartAsync(X509Certificate2? certificate = null, params X509Certificate2[] intermediates)
     {
         var endpoint = new TlsEndpoint(certificate ?? Create(), [.. intermediates], null);

@@ -17,7 +17,10 @@ internal sealed class NodeMetrics(string text)
     public static async Task<double> CountOverloadedAsync(IEnumerable<NodeProcess> nodes, CancellationToken cancellation) =>
         (await Task.WhenAll(nodes.Select(node => ReadAsync(node, cancellation)))).Sum(metrics => metrics.Overloaded);
 
-    /// <summary>The sum over all label sets of <paramref name="name"/>, or over those with <paramref name="label"/> as a label's value; 0 when there is none.</summary>
+    /// <summary>
+    /// The sum over all label sets of <paramref name="name"/>, or over those with <paramref name="label"/> as a label's value; 0
+    /// when there is none.
+    /// </summary>
     public double Sum(string name, string? label = null) => text.Split('\n')
         .Where(line => line.StartsWith(name + '{', StringComparison.Ordinal) && (label is null || line.Contains($"=\"{label}\"", StringComparison.Ordinal)))
         .Sum(line => double.Parse(line[(line.IndexOf('}', StringComparison.Ordinal) + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0], CultureInfo.InvariantCulture));

@@ -12,7 +12,10 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Bench.Processes;
 
-/// <summary>The customers' endpoints: a bare HTTP server that notes when each event arrived. Prints its ports for HTTP and HTTPS; a line on the input ends it.</summary>
+/// <summary>
+/// The customers' endpoints: a bare HTTP server that notes when each event arrived. Prints its ports for HTTP and HTTPS; a line
+/// on the input ends it.
+/// </summary>
 internal static class EndpointRole
 {
     public const string Name = "endpoint";

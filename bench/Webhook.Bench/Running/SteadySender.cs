@@ -17,7 +17,10 @@ internal sealed class SteadySender(LessonEventSenderOptions options) : IAsyncDis
 
     public void Send(LessonCompleted lesson) => _waits.Add(SendAsync(lesson));
 
-    /// <summary>Waits for all receipts, and returns the longest wait since the previous call. Time before the timestamp <paramref name="from"/> does not count.</summary>
+    /// <summary>
+    /// Waits for all receipts, and returns the longest wait since the previous call. Time before the timestamp
+    /// <paramref name="from"/> does not count.
+    /// </summary>
     /// <exception cref="InvalidOperationException">An event was rejected.</exception>
     public async Task<TimeSpan> DrainAsync(long from, TimeSpan timeout, CancellationToken cancellation)
     {

@@ -82,7 +82,10 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <summary>Waits until a dialog has taken the focus.</summary>
     public Task WaitForDialogAsync() => Page.Locator("[role=dialog]:focus-within").WaitForAsync();
 
-    /// <summary>Presses a button of the open dialog and waits until that is gone: it takes a moment, and its buttons have names that others have, too.</summary>
+    /// <summary>
+    /// Presses a button of the open dialog and waits until that is gone: it takes a moment, and its buttons have names that
+    /// others have, too.
+    /// </summary>
     public async Task LeaveDialogAsync(string button)
     {
         await Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = button, Exact = true }).ClickAsync();

@@ -20,7 +20,10 @@ internal sealed class ProxyServer : IAsyncDisposable
     /// <summary>What it wrote.</summary>
     public string Log => File.ReadAllText(LogIn(_folder));
 
-    /// <summary>Starts Tinyproxy, which programs use to reach others; with <paramref name="credentials"/> (name and password, with a blank between) it asks for them.</summary>
+    /// <summary>
+    /// Starts Tinyproxy, which programs use to reach others; with <paramref name="credentials"/> (name and password, with a blank
+    /// between) it asks for them.
+    /// </summary>
     public static Task<ProxyServer> StartForwardAsync(string? credentials = null, string rules = "") => StartAsync(
         "tinyproxy",
         (folder, port) => $"""

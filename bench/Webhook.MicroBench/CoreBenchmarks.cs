@@ -20,7 +20,8 @@ public class CoreBenchmarks
         var held = _holding.Held;
         for (var i = 0; i < 5_000; i++)
         {
-            held = held.Enqueue(new QueuedEvent(-i, 1, $"refused-{i}", default, Samples.Now, default, 0, null)).Refuse($"refused-{i}", new Backoff(Samples.Now, Samples.Now.AddMinutes(5)), 0);
+            held = held.Enqueue(new QueuedEvent(-i, 1, $"refused-{i}", default, Samples.Now, default, 0, null))
+                .Refuse($"refused-{i}", new Backoff(Samples.Now, Samples.Now.AddMinutes(5)), 0);
         }
 
         _deferring = _holding with { Held = held };

@@ -19,7 +19,9 @@ public class RecordBenchmarks
     public void SetUp()
     {
         var state = Samples.Apply(Samples.Busy(), Samples.Accept("event-1"));
-        _delivered = (EventsDelivered)SubscriptionRules.Decide(Samples.Policy, state, Samples.Delivered(state.Held.Queued.Values.Single(), state), Samples.Now).Events.Single();
+        _delivered = (EventsDelivered)SubscriptionRules
+            .Decide(Samples.Policy, state, Samples.Delivered(state.Held.Queued.Values.Single(), state), Samples.Now)
+            .Events.Single();
     }
 
     [Benchmark]

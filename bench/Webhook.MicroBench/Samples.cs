@@ -17,7 +17,10 @@ internal static class Samples
         new User("1", "Sample Sampleson", "sample@example.com")
         {
             ExtUid = "1234567890",
-            CustomFields = new CustomFields().Add("Custom Field Name", "Custom Field Value").Add("Department", "Research and Development").Add("Location", "Building 7, second floor"),
+            CustomFields = new CustomFields()
+                .Add("Custom Field Name", "Custom Field Value")
+                .Add("Department", "Research and Development")
+                .Add("Location", "Building 7, second floor"),
         },
         new Lesson("1000", "A Sample Lesson") { RetakeScore = 85 },
         Now)
@@ -35,7 +38,10 @@ internal static class Samples
     /// <summary>A subscription that remembers a thousand delivered events and holds none.</summary>
     public static SubscriptionState Busy()
     {
-        var state = Apply(SubscriptionState.Initial, new PutSubscription("customer-1", SettingsChange.None with { CallbackUrl = new(true, "https://example.com/hook") }, Discard: false));
+        var state = Apply(
+            SubscriptionState.Initial,
+            new PutSubscription(
+                "customer-1", SettingsChange.None with { CallbackUrl = new(true, "https://example.com/hook") }, Discard: false));
         for (var i = 0; i < 1_000; i++)
         {
             state = Apply(state, Accept($"earlier-{i}"));

@@ -68,6 +68,11 @@ internal sealed class EndpointAuthority : IDisposable
         }
 
         var (from, until) = expired ? (Now.AddDays(-3), Now.AddDays(-1)) : (Now.AddDays(-1), Now.AddDays(1));
-        return request.Create(_certificate.SubjectName, X509SignatureGenerator.CreateForECDsa(_certificate.GetECDsaPrivateKey()!), from, until, RandomNumberGenerator.GetBytes(16));
+        return request.Create(
+            _certificate.SubjectName,
+            X509SignatureGenerator.CreateForECDsa(_certificate.GetECDsaPrivateKey()!),
+            from,
+            until,
+            RandomNumberGenerator.GetBytes(16));
     }
 }

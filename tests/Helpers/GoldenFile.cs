@@ -35,7 +35,10 @@ internal static class GoldenFile
 
     /// <summary>The manifests that have a file.</summary>
     public static IEnumerable<string> ManifestsOf(string folder) =>
-        Directory.GetFiles(FolderOf(folder), "*.golden").Select(f => Path.GetFileNameWithoutExtension(f)!.Split('-')[0]).Distinct().Order(StringComparer.Ordinal);
+        Directory.GetFiles(FolderOf(folder), "*.golden")
+            .Select(f => Path.GetFileNameWithoutExtension(f)!.Split('-')[0])
+            .Distinct()
+            .Order(StringComparer.Ordinal);
 
     private static string PathOf(string folder, string manifest, string? variant) =>
         Path.Combine(FolderOf(folder), variant is null ? $"{manifest}.golden" : $"{manifest}-{variant}.golden");

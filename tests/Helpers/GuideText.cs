@@ -15,7 +15,9 @@ internal static class GuideText
     {
         var pattern = $"^#+ {Regex.Escape(heading)}\n(.*?)(?=^##|\\z)";
         var section = Assert.Single(
-            Pages.Select(page => Regex.Match(Repository.Read("docs", page), pattern, RegexOptions.Multiline | RegexOptions.Singleline)), match => match.Success);
+            Pages.Select(
+                page => Regex.Match(Repository.Read("docs", page), pattern, RegexOptions.Multiline | RegexOptions.Singleline)),
+            match => match.Success);
         return (section.Value, CodeIn(section.Value, "[a-z]+"));
     }
 

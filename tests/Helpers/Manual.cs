@@ -19,7 +19,10 @@ internal static class Manual
 internal sealed partial record Page(string Name, string Text)
 {
     /// <summary>The targets of relative links and images.</summary>
-    public IEnumerable<string> Links => Link().Matches(Prose).Select(link => link.Groups[1].Value).Where(target => !target.Contains("://", StringComparison.Ordinal));
+    public IEnumerable<string> Links =>
+        Link().Matches(Prose)
+            .Select(link => link.Groups[1].Value)
+            .Where(target => !target.Contains("://", StringComparison.Ordinal));
 
     /// <summary>All inline code spans.</summary>
     public IEnumerable<string> Names => InlineCode().Matches(Prose).Select(name => name.Groups[1].Value);

@@ -14,7 +14,8 @@ internal static class NpmPackages
 
     private static async Task InstallOnceAsync(string folder)
     {
-        if (File.GetLastWriteTimeUtc(Path.Combine(folder, "node_modules", ".package-lock.json")) < File.GetLastWriteTimeUtc(Path.Combine(folder, "package-lock.json")))
+        if (File.GetLastWriteTimeUtc(Path.Combine(folder, "node_modules", ".package-lock.json"))
+            < File.GetLastWriteTimeUtc(Path.Combine(folder, "package-lock.json")))
         {
             await ToolRun.OfAsync("npm", "ci", "--prefix", folder, "--ignore-scripts", "--no-audit", "--no-fund");
         }

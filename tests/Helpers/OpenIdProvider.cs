@@ -15,7 +15,11 @@ internal sealed partial class OpenIdProvider : IDisposable
     private readonly Process _process;
 
     private OpenIdProvider(string redirect, string trait) =>
-        _process = Process.Start(new ProcessStartInfo("node", [Path.Combine(Folder, "provider.js"), $"{_port}", redirect, trait]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        _process = Process.Start(new ProcessStartInfo("node", [Path.Combine(Folder, "provider.js"), $"{_port}", redirect, trait])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true
+        })!;
 
     /// <summary>Secret of the clients that get tokens by client credentials; some of its signs have to be encoded.</summary>
     public const string ClientSecret = "s3cr:t/of+this%test&";

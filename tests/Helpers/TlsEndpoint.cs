@@ -24,7 +24,11 @@ internal sealed class TlsEndpoint : IAsyncDisposable
         _certificate = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
         certificate.Dispose();
         // Offline: this process must not fetch what the certificate names, either.
-        var sent = new SslServerAuthenticationOptions { ServerCertificateContext = SslStreamCertificateContext.Create(_certificate, intermediates, offline: true), CipherSuitesPolicy = suites };
+        var sent = new SslServerAuthenticationOptions
+        {
+            ServerCertificateContext = SslStreamCertificateContext.Create(_certificate, intermediates, offline: true),
+            CipherSuitesPolicy = suites
+        };
         var builder = WebApplication.CreateSlimBuilder(["--hostBuilder:reloadConfigOnChange=false"]);
         builder.Logging.ClearProviders();
         builder.WebHost.UseKestrelHttpsConfiguration();

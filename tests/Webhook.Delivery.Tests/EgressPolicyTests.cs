@@ -62,7 +62,8 @@ public sealed class EgressPolicyTests
     [Theory]
     [InlineData("::ffff:10.0.0.1")]
     [InlineData("64:ff9b::10.0.0.1")]
-    public void An_embedded_address_that_is_allowed_is_not_blocked(string text) => Assert.Null(new EgressPolicy(["10.0.0.0/8"]).GetBlockReason(IPAddress.Parse(text)));
+    public void An_embedded_address_that_is_allowed_is_not_blocked(string text) =>
+        Assert.Null(new EgressPolicy(["10.0.0.0/8"]).GetBlockReason(IPAddress.Parse(text)));
 
     [Theory]
     [InlineData("::ffff:93.184.216.34")]

@@ -33,7 +33,9 @@ public sealed class EndpointConnectorTests : IDisposable
         }
 
         var begin = Stopwatch.GetTimestamp();
-        await using var stream = await EndpointConnector.DialAsync([.. addresses, IPAddress.Parse("127.0.0.100")], _port, CancellationToken.None).WaitAsync(Soon);
+        await using var stream = await EndpointConnector
+            .DialAsync([.. addresses, IPAddress.Parse("127.0.0.100")], _port, CancellationToken.None)
+            .WaitAsync(Soon);
         Assert.Equal("127.0.0.100", AddressOf(stream));
         Assert.True(Stopwatch.GetElapsedTime(begin) >= TimeSpan.FromMilliseconds(200 * silent), "Each had its moment.");
     }
@@ -43,8 +45,11 @@ public sealed class EndpointConnectorTests : IDisposable
     {
         Listen(IPAddress.Parse("127.0.0.100"));
         var refusing = Enumerable.Range(1, 30).Select(i => IPAddress.Parse($"127.0.0.{i}")).ToList();
-        await using var stream = await EndpointConnector.DialAsync([.. refusing, IPAddress.Parse("127.0.0.100")], _port, CancellationToken.None).WaitAsync(Soon);
-        var refused = await Assert.ThrowsAsync<SocketException>(() => EndpointConnector.DialAsync([.. refusing], _port, CancellationToken.None).WaitAsync(Soon));
+        await using var stream = await EndpointConnector
+            .DialAsync([.. refusing, IPAddress.Parse("127.0.0.100")], _port, CancellationToken.None)
+            .WaitAsync(Soon);
+        var refused = await Assert.ThrowsAsync<SocketException>(
+            () => EndpointConnector.DialAsync([.. refusing], _port, CancellationToken.None).WaitAsync(Soon));
         Assert.Equal(SocketError.ConnectionRefused, refused.SocketErrorCode);
     }
 

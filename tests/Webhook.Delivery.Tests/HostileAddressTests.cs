@@ -110,7 +110,8 @@ public sealed class HostileAddressTests
     {
         var guard = new EgressPolicy(["127.0.0.0/8"], allowHttp: false);
         var url = new Uri("http://127.0.0.1:1/hook");
-        using var poster = new WebhookHttpClient(new DeliveryOptions(), guard, new SystemNameResolver(new DeliveryOptions()), TestVault.Shared, TimeProvider.System);
+        using var poster = new WebhookHttpClient(
+            new DeliveryOptions(), guard, new SystemNameResolver(new DeliveryOptions()), TestVault.Shared, TimeProvider.System);
         var result = await poster.PostAsync(Posting.Request(url, "secret"), CancellationToken.None);
         Assert.Equal((Outcome.Failed, "Blocked: plain http:// is not allowed; use https://."), (result.Outcome, result.Error));
         Assert.Equal("Every POST to this URL will fail: plain http:// is not allowed; use https://.", guard.CheckUrl(url, out _));

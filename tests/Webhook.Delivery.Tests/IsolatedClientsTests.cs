@@ -11,7 +11,8 @@ public sealed class IsolatedClientsTests
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var options = new DeliveryOptions();
         var connector = new EndpointConnector(new EgressPolicy(["127.0.0.0/8"]), new SystemNameResolver(options), proxy: null);
-        using var clients = new IsolatedClients(2, _ => new EndpointClient(options, connector, new IdleConnections(1), null, TestVault.Shared, TimeProvider.System));
+        using var clients = new IsolatedClients(
+            2, _ => new EndpointClient(options, connector, new IdleConnections(1), null, TestVault.Shared, TimeProvider.System));
         var (a, inFlight) = (Use("a"), clients.Rent("b", TlsSettings.None));
         Assert.Same(a, Use("a"));
 

@@ -247,7 +247,8 @@ public sealed class OutcomeTests
     {
         foreach (var (line, outcome) in new[]
         {
-            ("HTTP/1.1 200 OK", Outcome.Delivered), ("HTTP/1.0 201", Outcome.Delivered), ("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 422 No", Outcome.Refused), ("HTTP/1.1 500 Oops", Outcome.Failed),
+            ("HTTP/1.1 200 OK", Outcome.Delivered), ("HTTP/1.0 201", Outcome.Delivered),
+            ("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 422 No", Outcome.Refused), ("HTTP/1.1 500 Oops", Outcome.Failed),
         })
         {
             await using var endpoint = new RawEndpoint(async (stream, stop) =>
@@ -265,9 +266,18 @@ public sealed class OutcomeTests
     }
 
     [Theory]
-    [InlineData("302 Found", "/login?next=%2Fhook", "HTTP 302 Found. The endpoint redirects to http://127.0.0.1:<port>/login?next=%2Fhook. Redirects are not followed, and the target is a sign-in page")]
-    [InlineData("302 Found", "/hook\r\nSet-Cookie: seen=1", "redirects to http://127.0.0.1:<port>/hook. Redirects are not followed, and this redirect loops back to the same URL: the endpoint requires a cookie")]
-    [InlineData("308 Permanent Redirect", "https://example.com/hook/", "HTTP 308 Permanent Redirect. The endpoint redirects to https://example.com/hook/. Redirects")]
+    [InlineData(
+        "302 Found",
+        "/login?next=%2Fhook",
+        "HTTP 302 Found. The endpoint redirects to http://127.0.0.1:<port>/login?next=%2Fhook. Redirects are not followed, and the target is a sign-in page")]
+    [InlineData(
+        "302 Found",
+        "/hook\r\nSet-Cookie: seen=1",
+        "redirects to http://127.0.0.1:<port>/hook. Redirects are not followed, and this redirect loops back to the same URL: the endpoint requires a cookie")]
+    [InlineData(
+        "308 Permanent Redirect",
+        "https://example.com/hook/",
+        "HTTP 308 Permanent Redirect. The endpoint redirects to https://example.com/hook/. Redirects")]
     [InlineData("301 Moved", "/?token=token-of-this-test", "redirects to http://127.0.0.1:<port>/?token=[secret]. Redirects")]
     [InlineData("304 Not Modified", "", "HTTP 304 Not Modified. The redirect has no Location header.")]
     public async Task A_redirect_names_its_target(string status, string target, string error)
@@ -287,7 +297,10 @@ public sealed class OutcomeTests
 
         await using var page = new RawEndpoint("HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 22\r\n\r\n<title>Sign in</title>");
         using var poster = Posting.Poster();
-        Assert.Contains("web page", (await poster.PostAsync(Posting.Request(page.Url, isTest: true), CancellationToken.None)).Warning, StringComparison.Ordinal);
+        Assert.Contains(
+            "web page",
+            (await poster.PostAsync(Posting.Request(page.Url, isTest: true), CancellationToken.None)).Warning,
+            StringComparison.Ordinal);
         Assert.Null((await poster.PostAsync(Posting.Request(page.Url), CancellationToken.None)).Warning);
     }
 
@@ -329,7 +342,10 @@ public sealed class OutcomeTests
         var refused = await Posting.PostAsync(new Uri($"http://127.0.0.1:{port}/"));
         Assert.Contains("refused", refused.Error, StringComparison.Ordinal);
         Assert.False(refused.Reached);
-        Assert.Contains("could not be resolved", (await Posting.PostAsync(new Uri("http://nobody.test/"), names: new ScriptedNames())).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "could not be resolved",
+            (await Posting.PostAsync(new Uri("http://nobody.test/"), names: new ScriptedNames())).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]

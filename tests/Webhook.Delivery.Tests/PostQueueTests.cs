@@ -148,7 +148,8 @@ public sealed class PostQueueTests
 
     private static PostResult Delivered => new(Outcome.Delivered, 200, null, "", null, false, Posting.Now, TimeSpan.Zero);
 
-    private static PostResult Lacking(ErrorKind kind) => new(Outcome.Failed, null, "It lacks something.", "", null, false, Posting.Now, TimeSpan.Zero) { ErrorKind = kind };
+    private static PostResult Lacking(ErrorKind kind) =>
+        new(Outcome.Failed, null, "It lacks something.", "", null, false, Posting.Now, TimeSpan.Zero) { ErrorKind = kind };
 
     /// <summary>All timers except the limiter's.</summary>
     private static int PausesOf(CountingClock clock) => clock.Timers - 1;

@@ -20,18 +20,24 @@ internal static class Posting
             names ?? new SystemNameResolver(new DeliveryOptions()),
             allowed.Length > 0 ? allowed : ["127.0.0.0/8"]);
 
-    public static WebhookHttpClient Poster(DeliveryOptions options, INameResolver names, params string[] allowed) => new(options, new EgressPolicy(allowed), names, TestVault.Shared, new FixedClock());
+    public static WebhookHttpClient Poster(DeliveryOptions options, INameResolver names, params string[] allowed) =>
+        new(options, new EgressPolicy(allowed), names, TestVault.Shared, new FixedClock());
 
     /// <summary>A client that connects through <paramref name="dialler"/>, and never to the network.</summary>
     public static WebhookHttpClient Poster(NoDialler dialler, INameResolver names, params string[] allowed) =>
-        new(new DeliveryOptions(), new EndpointConnector(new EgressPolicy(allowed), names, (addresses, _, _) => dialler.DialAsync(addresses)), TestVault.Shared, new FixedClock());
+        new(
+            new DeliveryOptions(),
+            new EndpointConnector(new EgressPolicy(allowed), names, (addresses, _, _) => dialler.DialAsync(addresses)),
+            TestVault.Shared,
+            new FixedClock());
 
     /// <summary>A request for <paramref name="url"/>, signed with up to two secrets.</summary>
     public static PostRequest Request(Uri url, string? authorization = null, bool isTest = false, params string[] secrets) =>
         new(url, Settings(url, authorization, secrets), "event-1", "{\"é\":1}"u8.ToArray(), isTest);
 
     private static SubscriptionSettings Settings(Uri url, string? authorization, string[] secrets) => new(
-        url.OriginalString, SecretOf(authorization), 1, SecretOf(secrets.ElementAtOrDefault(0)), SecretOf(secrets.ElementAtOrDefault(1)), DateTimeOffset.MaxValue);
+        url.OriginalString, SecretOf(authorization), 1, SecretOf(secrets.ElementAtOrDefault(0)),
+        SecretOf(secrets.ElementAtOrDefault(1)), DateTimeOffset.MaxValue);
 
     private static Secret? SecretOf(string? text) => text is null ? null : new Secret(text);
 

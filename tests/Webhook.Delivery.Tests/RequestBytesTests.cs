@@ -27,7 +27,8 @@ public sealed class RequestBytesTests
         Assert.True(result.Outcome == Outcome.Delivered, result.ToString());
 
         var version = typeof(WebhookHttpClient).Assembly.GetName().Version!.ToString(3);
-        var expected = $"POST /hook?a=b%20c HTTP/1.1\r\nHost: 127.0.0.1:{endpoint.Port}\r\nAccept: application/json, */*;q=0.5\r\nUser-Agent: Webhook.Actors/{version}\r\n"
+        var expected =
+            $"POST /hook?a=b%20c HTTP/1.1\r\nHost: 127.0.0.1:{endpoint.Port}\r\nAccept: application/json, */*;q=0.5\r\nUser-Agent: Webhook.Actors/{version}\r\n"
             + (authorization is null ? "" : $"Authorization: {authorization}\r\n")
             + $"webhook-id: event-1\r\nwebhook-timestamp: 1614265330\r\nwebhook-sequence: 8\r\nwebhook-complete-until: 6\r\nContent-Type: application/json\r\nContent-Length: {payload.Length}\r\n\r\n"
             + """{"user":{"ext_uid":"1234567890","id":"1","name":"Sample Sampleson","email":"sample@example.com","custom_fields":{"Custom Field Name":"Custom Field Value"}},"lesson":{"id":"1000","title":"A Sample Lesson","retake_score":85},"score_percent":100.0,"started_at":"2015-04-28T14:36:22Z","completed_at":"2015-04-28T14:36:24Z","assigned_at":"2015-04-28T14:36:18Z","report_card_url":"https://example.com/report_cards/1"}""";
@@ -49,7 +50,10 @@ public sealed class RequestBytesTests
         await using var endpoint = new RawEndpoint(Ok);
         using var poster = Posting.Poster();
         await poster.PostAsync(Posting.Request(new Uri($"http://127.0.0.1:{endpoint.Port}{registered}")), CancellationToken.None);
-        Assert.StartsWith($"POST {sent} HTTP/1.1\r\nHost: 127.0.0.1:{endpoint.Port}\r\n", Encoding.UTF8.GetString(endpoint.Requests[0]), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"POST {sent} HTTP/1.1\r\nHost: 127.0.0.1:{endpoint.Port}\r\n",
+            Encoding.UTF8.GetString(endpoint.Requests[0]),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -110,7 +114,9 @@ public sealed class RequestBytesTests
         var signature = WebhookSignature.Sign([secret], "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, """{"test": 2432232314}"""u8);
         Assert.Equal("v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=", signature);
         // With several signatures, the first is repeated at the end.
-        Assert.Equal($"{signature} {signature} {signature}", WebhookSignature.Sign([secret, secret], "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, """{"test": 2432232314}"""u8));
+        Assert.Equal(
+            $"{signature} {signature} {signature}",
+            WebhookSignature.Sign([secret, secret], "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, """{"test": 2432232314}"""u8));
     }
 
     [Fact]

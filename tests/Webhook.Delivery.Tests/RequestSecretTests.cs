@@ -30,7 +30,11 @@ public sealed class RequestSecretTests
     [Fact]
     public async Task New_secret_signs_even_if_the_previous_secret_is_undecryptable()
     {
-        var settings = Sealed(TestVault.Shared) with { PreviousSecret = new TestVault().Encrypt(new Secret("whsec_lost")), PreviousSecretUntil = DateTimeOffset.MaxValue };
+        var settings = Sealed(TestVault.Shared) with
+        {
+            PreviousSecret = new TestVault().Encrypt(new Secret("whsec_lost")),
+            PreviousSecretUntil = DateTimeOffset.MaxValue
+        };
         var (result, sent) = await PostAsync(settings);
         Assert.Equal(Outcome.Delivered, result.Outcome);
         Assert.Contains($"\r\nwebhook-signature: {SignatureBy(Signing)}\r\n", sent, StringComparison.Ordinal);

@@ -56,8 +56,12 @@ public sealed class ResponseBodyTests
     }
 
     [Theory]
-    [InlineData("<!DOCTYPE html>\n<html lang=en><head><title>404 Not Found</title></head>\r\n<body><center><h1>404 Not Found</h1></center><hr>nginx</body></html>", "404 Not Found nginx")]
-    [InlineData("<!-- a --><!-- b -->\n<HTML><HEAD><STYLE>p > a { color: red }</STYLE><script>if (a < b) alert('x')</script><TITLE>\nSorry </TITLE><BODY><p>Unknown&nbsp;learner &lt;7&gt;.<p>Call&#39;s off", "Sorry: Unknown learner <7>. Call's off")]
+    [InlineData(
+        "<!DOCTYPE html>\n<html lang=en><head><title>404 Not Found</title></head>\r\n<body><center><h1>404 Not Found</h1></center><hr>nginx</body></html>",
+        "404 Not Found nginx")]
+    [InlineData(
+        "<!-- a --><!-- b -->\n<HTML><HEAD><STYLE>p > a { color: red }</STYLE><script>if (a < b) alert('x')</script><TITLE>\nSorry </TITLE><BODY><p>Unknown&nbsp;learner &lt;7&gt;.<p>Call&#39;s off",
+        "Sorry: Unknown learner <7>. Call's off")]
     [InlineData("<br />\n<b>Fatal error</b>:  Uncaught TypeError in hook.php", "Fatal error : Uncaught TypeError in hook.php")]
     [InlineData("<!doctype html><title>Attention Required! | Cloudflare</title><style>body { margin: 0 ", "Attention Required! | Cloudflare")]
     [InlineData("<html><body>you sent Bearer <b>token</b>-of-<i>this</i>-test</body>", "you sent [secret]")]
@@ -142,7 +146,9 @@ public sealed class ResponseBodyTests
 
     [Theory]
     [InlineData("""{"trace":"<long>","message":"ext_uid is unknown","path":"/hook"}""", "ext_uid is unknown")]
-    [InlineData("""{"received":{"user":"<long>"},"errors":[{"loc":["user","email"],"msg":"Field required"},{"msg":"No such lesson"}],"id":"7"}""", "user · email · Field required · No such lesson")]
+    [InlineData(
+        """{"received":{"user":"<long>"},"errors":[{"loc":["user","email"],"msg":"Field required"},{"msg":"No such lesson"}],"id":"7"}""",
+        "user · email · Field required · No such lesson")]
     [InlineData("""{"code":"E17","state":"refused","log":"<long>""", "E17 · refused")]
     [InlineData("""{"stack":"<long>","fehler":"Teilnehmer unbekannt. <long>","kurz":"unbekannt"}""", "unbekannt · xxx")]
     [InlineData("""{"errorMessage":"you sent Bearer token-of-this-test","log":"<long>"}""", "you sent [secret]")]

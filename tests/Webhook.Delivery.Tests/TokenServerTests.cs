@@ -140,7 +140,9 @@ public sealed class TokenServerTests : IDisposable
         server.All.Where(post => post.Subscription != "token").Select(post => post.Headers["Authorization"]);
 
     private Task<ScriptedEndpoint> StartIssuerAsync(Func<string, Reply> endpoint) => ScriptedEndpoint.StartAsync(post =>
-        post.Subscription == "token" ? new Reply(200, $$"""{"access_token":"t{{Interlocked.Increment(ref _issued)}}"}""") : endpoint(post.Headers["Authorization"]));
+        post.Subscription == "token"
+            ? new Reply(200, $$"""{"access_token":"t{{Interlocked.Increment(ref _issued)}}"}""")
+            : endpoint(post.Headers["Authorization"]));
 
     private Task<PostResult> PostAsync(ScriptedEndpoint server, bool isTest = false, string secret = ClientSecret)
     {

@@ -14,6 +14,7 @@ switch (args)
     case ["try", var name, .. var files]:
         return Trial.Run(name, files);
     default:
-        Console.Error.WriteLine($"Use tests/Webhook.Fuzz/run SURFACE MINUTES, or the word try with a surface and files; the surfaces are {string.Join(", ", Surface.Names)}.");
+        Console.Error.WriteLine(
+            $"Use tests/Webhook.Fuzz/run SURFACE MINUTES, or the word try with a surface and files; the surfaces are {string.Join(", ", Surface.Names)}.");
         return 1;
 }

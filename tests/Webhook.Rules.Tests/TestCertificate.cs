@@ -11,7 +11,9 @@ internal sealed record TestCertificate(string Pem, string Key)
     public const string ClientOnly = "1.3.6.1.5.5.7.3.2";
 
     /// <summary>Creates a certificate for 127.0.0.1, which is self-signed unless it has an issuer. Negative days make it expired.</summary>
-    public static TestCertificate Create(string name, TestCertificate? issuer = null, bool isCa = false, int days = 90, string? usage = null, Uri? issuerUrl = null)
+    public static TestCertificate Create(
+        string name, TestCertificate? issuer = null, bool isCa = false, int days = 90, string? usage = null,
+        Uri? issuerUrl = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
@@ -33,7 +35,8 @@ internal sealed record TestCertificate(string Pem, string Key)
         using var parentKey = parent?.GetECDsaPrivateKey();
         var now = DateTimeOffset.UtcNow;
         using var certificate = request.Create(
-            parent?.SubjectName ?? request.SubjectName, X509SignatureGenerator.CreateForECDsa(parentKey ?? key), now.AddDays(-10), now.AddDays(days), RandomNumberGenerator.GetBytes(16));
+            parent?.SubjectName ?? request.SubjectName, X509SignatureGenerator.CreateForECDsa(parentKey ?? key), now.AddDays(-10),
+            now.AddDays(days), RandomNumberGenerator.GetBytes(16));
         return new TestCertificate($"{certificate.ExportCertificatePem()}\n", $"{key.ExportPkcs8PrivateKeyPem()}\n");
     }
 

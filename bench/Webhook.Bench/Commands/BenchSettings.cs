@@ -28,7 +28,8 @@ internal enum DatabaseKind
 /// <param name="Settings">Further settings of the nodes.</param>
 /// <param name="ReferenceSeconds">How long plain POSTs are made for each measurement of the reference.</param>
 internal sealed record BenchSettings(
-    string Scenario, DatabaseKind Database, int Nodes, int Rounds, long? Events, long? Subscriptions, int? InFlight, string? Output, IReadOnlyList<string> Settings,
+    string Scenario, DatabaseKind Database, int Nodes, int Rounds, long? Events, long? Subscriptions, int? InFlight,
+    string? Output, IReadOnlyList<string> Settings,
     double ReferenceSeconds = 3)
 {
     public const double DefaultSeconds = 20;

@@ -23,5 +23,7 @@ internal sealed class NodeMetrics(string text)
     /// </summary>
     public double Sum(string name, string? label = null) => text.Split('\n')
         .Where(line => line.StartsWith(name + '{', StringComparison.Ordinal) && (label is null || line.Contains($"=\"{label}\"", StringComparison.Ordinal)))
-        .Sum(line => double.Parse(line[(line.IndexOf('}', StringComparison.Ordinal) + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0], CultureInfo.InvariantCulture));
+        .Sum(line => double.Parse(
+            line[(line.IndexOf('}', StringComparison.Ordinal) + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0],
+            CultureInfo.InvariantCulture));
 }

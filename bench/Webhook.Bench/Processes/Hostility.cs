@@ -10,22 +10,30 @@ internal static class Hostility
     private static readonly byte[] Bomb = Zipped();
 
     /// <summary>What each path does after it has read a request: with the request's header, on the connection, until that is gone.</summary>
-    public static readonly IReadOnlyDictionary<string, Func<string, Stream, CancellationToken, Task>> Ways = new Dictionary<string, Func<string, Stream, CancellationToken, Task>>
-    {
-        ["endless-body"] = (_, stream, stop) => EndlessAsync(stream, "HTTP/1.1 200 OK\r\n\r\n", "0123456789012345678901234567890123456789", stop),
-        ["endless-chunks"] = (_, stream, stop) => EndlessAsync(stream, "HTTP/1.1 500 Oops\r\nTransfer-Encoding: chunked\r\n\r\n", "10\r\n0123456789abcdef\r\n", stop),
-        ["endless-headers"] = (_, stream, stop) => EndlessAsync(stream, "HTTP/1.1 200 OK\r\n", "X-Filler: 0123456789012345678901234567890123456789\r\n", stop),
-        ["endless-1xx"] = (_, stream, stop) => EndlessAsync(stream, "", "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n", stop),
-        ["drip"] = DripAsync,
-        ["no-answer"] = (_, _, stop) => Task.Delay(Timeout.Infinite, stop),
-        ["held-open"] = (_, stream, stop) => HeldAsync(stream, "HTTP/1.1 500 Oops\r\nConnection: close\r\nContent-Length: 0\r\n\r\n", stop),
-        ["gzip-bomb"] = async (_, stream, stop) =>
+    public static readonly IReadOnlyDictionary<string, Func<string, Stream, CancellationToken, Task>> Ways =
+        new Dictionary<string, Func<string, Stream, CancellationToken, Task>>
         {
-            await WriteAsync(stream, $"HTTP/1.1 500 Oops\r\nContent-Encoding: gzip\r\nContent-Length: {Bomb.Length}\r\n\r\n", stop);
-            await stream.WriteAsync(Bomb, stop);
-        },
-        ["echo"] = (header, stream, stop) => WriteAsync(stream, $"HTTP/1.1 500 Oops\r\nContent-Length: {header.Length}\r\n\r\n{header}", stop),
-    };
+            ["endless-body"] = (_, stream, stop) => EndlessAsync(
+                stream, "HTTP/1.1 200 OK\r\n\r\n", "0123456789012345678901234567890123456789", stop),
+            ["endless-chunks"] = (_, stream, stop) => EndlessAsync(
+                stream, "HTTP/1.1 500 Oops\r\nTransfer-Encoding: chunked\r\n\r\n", "10\r\n0123456789abcdef\r\n", stop),
+            ["endless-headers"] = (_, stream, stop) => EndlessAsync(
+                stream, "HTTP/1.1 200 OK\r\n", "X-Filler: 0123456789012345678901234567890123456789\r\n", stop),
+            ["endless-1xx"] = (_, stream, stop) => EndlessAsync(
+                stream, "", "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n", stop),
+            ["drip"] = DripAsync,
+            ["no-answer"] = (_, _, stop) => Task.Delay(Timeout.Infinite, stop),
+            ["held-open"] = (_, stream, stop) => HeldAsync(
+                stream, "HTTP/1.1 500 Oops\r\nConnection: close\r\nContent-Length: 0\r\n\r\n", stop),
+            ["gzip-bomb"] = async (_, stream, stop) =>
+            {
+                await WriteAsync(
+                    stream, $"HTTP/1.1 500 Oops\r\nContent-Encoding: gzip\r\nContent-Length: {Bomb.Length}\r\n\r\n", stop);
+                await stream.WriteAsync(Bomb, stop);
+            },
+            ["echo"] = (header, stream, stop) => WriteAsync(
+                stream, $"HTTP/1.1 500 Oops\r\nContent-Length: {header.Length}\r\n\r\n{header}", stop),
+        };
 
     private static async Task EndlessAsync(Stream stream, string begin, string part, CancellationToken stop)
     {

@@ -27,7 +27,9 @@ internal enum Transport
 /// <param name="PerSecond">At which rate; 0 for as fast as receipts come.</param>
 /// <param name="UnknownOfTen">How many of ten go to customers without a subscription.</param>
 /// <param name="OutboxDatabase">An empty PostgreSQL database from whose outbox they are handed over; null to send them.</param>
-internal sealed record SendOrder(long First, long Count, long Subscriptions, int InFlight, double PerSecond = 0, int UnknownOfTen = 0, string? OutboxDatabase = null)
+internal sealed record SendOrder(
+    long First, long Count, long Subscriptions, int InFlight, double PerSecond = 0, int UnknownOfTen = 0,
+    string? OutboxDatabase = null)
 {
     public Transport Transport { get; init; }
 
@@ -118,7 +120,9 @@ internal static class SenderRole
 
         public async Task<SendAnswer> RunAsync()
         {
-            await using var outbox = order.OutboxDatabase is { } database ? await FilledOutbox.CreateAsync(database, order.Numbers.Select(LessonOf), this) : null;
+            await using var outbox = order.OutboxDatabase is { } database
+                ? await FilledOutbox.CreateAsync(database, order.Numbers.Select(LessonOf), this)
+                : null;
             var begin = Stopwatch.GetTimestamp();
             await (outbox?.HandOverAsync() ?? (order.PerSecond == 0 ? FastAsync() : PacedAsync(begin)));
             return new SendAnswer(begin, Stopwatch.GetElapsedTime(begin).TotalSeconds, _accepted, _noSubscription, _other);

@@ -7,7 +7,8 @@ namespace Webhook.Bench.Report;
 /// <summary>Writes all rounds to a file, with what the run was told; null stands for the scenario's own number.</summary>
 internal static class ResultFile
 {
-    private static readonly JsonSerializerOptions Readable = new() { WriteIndented = true, Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Readable =
+        new() { WriteIndented = true, Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     public static async Task WriteAsync(string path, BenchSettings settings, IReadOnlyList<Figures> rounds, CancellationToken cancellation)
     {

@@ -187,11 +187,13 @@ internal sealed class BenchCluster : IAsyncDisposable
     }
 
     /// <summary>Pauses or resumes subscriptions by their number.</summary>
-    public Task SteerAsync(long first, long count, string call, CancellationToken cancellation) => Parallel.ForAsync(first, first + count, cancellation, async (number, _) =>
-    {
-        using var answer = await Nodes[0].Api.PostAsync(new Uri($"/v1/subscriptions/{EventIds.Subscription(number)}/{call}", UriKind.Relative), null, cancellation);
-        answer.EnsureSuccessStatusCode();
-    });
+    public Task SteerAsync(long first, long count, string call, CancellationToken cancellation) =>
+        Parallel.ForAsync(first, first + count, cancellation, async (number, _) =>
+        {
+            using var answer = await Nodes[0].Api.PostAsync(
+                new Uri($"/v1/subscriptions/{EventIds.Subscription(number)}/{call}", UriKind.Relative), null, cancellation);
+            answer.EnsureSuccessStatusCode();
+        });
 
     /// <summary>Reads subscriptions by their number, which wakes them.</summary>
     public Task WakeAsync(long first, long count, CancellationToken cancellation) => Parallel.ForAsync(

@@ -63,7 +63,8 @@ internal static class Load
     /// <summary>The reference: plain POSTs per second.</summary>
     public static async Task<double> PlainAsync(BenchCluster cluster, CancellationToken cancellation)
     {
-        var plain = await cluster.Plain.AskAsync<PlainOrder, PlainAnswer>(new PlainOrder(cluster.UrlOf(EndpointPaths.Plain), cluster.ReferenceSeconds), cancellation);
+        var plain = await cluster.Plain.AskAsync<PlainOrder, PlainAnswer>(
+            new PlainOrder(cluster.UrlOf(EndpointPaths.Plain), cluster.ReferenceSeconds), cancellation);
         return plain.Posts / plain.Seconds;
     }
 }

@@ -123,7 +123,8 @@ internal sealed class Failover : Scenario
                 }
 
                 // A round takes minutes.
-                AnsiConsole.MarkupLineInterpolated($"{fault.Name}: {string.Join(", ", senders.Zip(waits, (sender, wait) => $"{(sender.UsesHttp ? "HTTP" : "remoting")} {wait.TotalSeconds:0.0} s"))}");
+                AnsiConsole.MarkupLineInterpolated(
+                    $"{fault.Name}: {string.Join(", ", senders.Zip(waits, (sender, wait) => $"{(sender.UsesHttp ? "HTTP" : "remoting")} {wait.TotalSeconds:0.0} s"))}");
             }
             finally
             {
@@ -204,7 +205,8 @@ internal sealed class Failover : Scenario
     }
 
     /// <summary>Completes when the cluster has removed or replaced the victims. Returns the timestamp from which waits count.</summary>
-    private static async Task<long> InjectAsync(BenchCluster cluster, FaultKind kind, NodeProcess[] victims, DatabaseKind database, CancellationToken cancellation)
+    private static async Task<long> InjectAsync(
+        BenchCluster cluster, FaultKind kind, NodeProcess[] victims, DatabaseKind database, CancellationToken cancellation)
     {
         await Task.WhenAll(victims.Select(victim => FailAsync(victim, cluster.LinksOf(victim), kind, database, cancellation)));
         var countFrom = 0L;

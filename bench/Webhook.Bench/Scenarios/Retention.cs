@@ -94,7 +94,10 @@ internal sealed class Retention : Scenario
     }
 
     private static async Task<double> SendAsync(BenchCluster cluster, BenchSettings settings, long events, CancellationToken cancellation) =>
-        (await Load.RunAsync(cluster, new SendOrder(cluster.TakeEvents(events), events, settings.Subscriptions ?? Subscriptions, InFlight), cancellation)).Seconds;
+        (await Load.RunAsync(
+            cluster,
+            new SendOrder(cluster.TakeEvents(events), events, settings.Subscriptions ?? Subscriptions, InFlight),
+            cancellation)).Seconds;
 
     /// <summary>Makes a sweep due, and waits for it to start. A node checks for that once a minute.</summary>
     public static async Task StartSweepAsync(Database database, CancellationToken cancellation)

@@ -46,7 +46,11 @@ internal sealed class Scale : Scenario
         var order = new SendOrder(cluster.TakeEvents(waiting), waiting, waiting, InFlight);
         var sent = await Load.SendAsync(cluster, order, cancellation);
         // Once the table says so the failures are durable, too; a node killed earlier would make those attempts again.
-        await Eventually.TrueAsync(async () => await WaitingAsync(cluster, cancellation) == waiting, () => "all subscriptions that got an event wait", Longest, cancellation);
+        await Eventually.TrueAsync(
+            async () => await WaitingAsync(cluster, cancellation) == waiting,
+            () => "all subscriptions that got an event wait",
+            Longest,
+            cancellation);
         var loaded = await NodeMemory.OfAsync(cluster.Nodes, cancellation);
         var (begin, ready) = await cluster.RestartNodesAsync([], cancellation);
         await AwakeSubscriptions.UntilAsync(cluster, waiting, cancellation);

@@ -75,7 +75,11 @@ internal sealed class ScaleOut : Scenario
         {
             var startedAt = Stopwatch.GetTimestamp();
             await cluster.ResizeAsync(nodes, cancellation);
-            await Eventually.TrueAsync(() => IsBalancedAsync(cluster, cancellation), () => $"{nodes} nodes share the shards evenly", RebalanceTimeout, cancellation);
+            await Eventually.TrueAsync(
+                () => IsBalancedAsync(cluster, cancellation),
+                () => $"{nodes} nodes share the shards evenly",
+                RebalanceTimeout,
+                cancellation);
             figures[$"{nodes} nodes: s to start and rebalance"] = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
 
             await Load.RunAsync(cluster, Order(cluster, settings, share: 0.25), cancellation);
@@ -132,7 +136,11 @@ internal sealed class ScaleOut : Scenario
     {
         var (arrived, duplicates) = (cluster.Arrivals.Distinct, cluster.Arrivals.Again);
         var load = Load.RunAsync(cluster, order, cancellation);
-        await Eventually.TrueAsync(() => load.IsCompleted || cluster.Arrivals.Distinct - arrived >= order.Count / 10, () => "deliveries start", RebalanceTimeout, cancellation);
+        await Eventually.TrueAsync(
+            () => load.IsCompleted || cluster.Arrivals.Distinct - arrived >= order.Count / 10,
+            () => "deliveries start",
+            RebalanceTimeout,
+            cancellation);
         cluster.KillNewestNode();
         figures["after a kill: s for the whole load"] = (await load).Seconds;
         figures["after a kill: events lost"] = order.Numbers.Count(number => cluster.Arrivals.At(number) == 0);

@@ -9,14 +9,40 @@ internal static class ChaosCommand
     public static RootCommand Create()
     {
         var minutes = new Option<double>("--minutes") { Description = "How long to inject faults", DefaultValueFactory = _ => 2 };
-        var seed = new Option<int>("--seed") { Description = "Repeats the faults of an earlier run", DefaultValueFactory = _ => Environment.TickCount & 0xFFFF };
+        var seed = new Option<int>("--seed")
+        {
+            Description = "Repeats the faults of an earlier run",
+            DefaultValueFactory = _ => Environment.TickCount & 0xFFFF
+        };
         var nodes = new Option<int>("--nodes") { Description = "Number of nodes, 3 to 9", DefaultValueFactory = _ => 3 };
-        var kinds = new Option<FaultKind[]>("--faults") { Description = "Faults to inject", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => Enum.GetValues<FaultKind>() };
-        var lengths = new Option<int[]>("--lengths") { Description = "Seconds that database faults last, 1 to 60", AllowMultipleArgumentsPerToken = true, DefaultValueFactory = _ => [1, 8, 25] };
-        var atLeast = new Option<int>("--at-least") { Description = "Minimum number of each fault and length, even if that takes longer than --minutes", DefaultValueFactory = _ => 0 };
-        var each = new Option<int>("--subscriptions") { Description = "Busy subscriptions for each of the six endpoint behaviours, 1 to 100", DefaultValueFactory = _ => 4 };
+        var kinds = new Option<FaultKind[]>("--faults")
+        {
+            Description = "Faults to inject",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => Enum.GetValues<FaultKind>()
+        };
+        var lengths = new Option<int[]>("--lengths")
+        {
+            Description = "Seconds that database faults last, 1 to 60",
+            AllowMultipleArgumentsPerToken = true,
+            DefaultValueFactory = _ => [1, 8, 25]
+        };
+        var atLeast = new Option<int>("--at-least")
+        {
+            Description = "Minimum number of each fault and length, even if that takes longer than --minutes",
+            DefaultValueFactory = _ => 0
+        };
+        var each = new Option<int>("--subscriptions")
+        {
+            Description = "Busy subscriptions for each of the six endpoint behaviours, 1 to 100",
+            DefaultValueFactory = _ => 4
+        };
         var every = new Option<int>("--every-ms") { Description = "Milliseconds between a subscription's events, at least 10", DefaultValueFactory = _ => 250 };
-        var scenario = new Option<Scenario>("--scenario") { Description = "Runs a fixed plan with its own limits instead of a random plan", DefaultValueFactory = _ => Scenario.Random };
+        var scenario = new Option<Scenario>("--scenario")
+        {
+            Description = "Runs a fixed plan with its own limits instead of a random plan",
+            DefaultValueFactory = _ => Scenario.Random
+        };
         var folder = new Option<string?>("--folder") { Description = "Keeps the logs of senders, endpoints and nodes in this folder" };
         var program = new Option<FileInfo>("--program") { Description = "Runs the nodes from another build's Webhook.Cluster.dll" };
         lengths.Validators.Add(result =>

@@ -81,7 +81,8 @@ internal sealed class ChaosRun(ChaosSettings settings)
         return failures.Count == 0 ? 0 : 1;
     }
 
-    private async Task<IReadOnlyList<string>> RunAsync(string folder, NetworkNamespaces? network, IReadOnlyList<FaultKind> kinds, CancellationToken cancellation)
+    private async Task<IReadOnlyList<string>> RunAsync(
+        string folder, NetworkNamespaces? network, IReadOnlyList<FaultKind> kinds, CancellationToken cancellation)
     {
         var host = network?.Host ?? IPAddress.Loopback;
         await using var database = await DatabasePair.StartAsync(host);
@@ -118,7 +119,9 @@ internal sealed class ChaosRun(ChaosSettings settings)
             var journal = new JournalAuditor(database);
             await using var retention = new RetentionAccelerator(database, journal, _subscriptions);
             var untouched = new UntouchedSubscriptions(fleet, endpoints);
-            var injector = new FaultInjector(fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), outboxes, _progress);
+            var injector = new FaultInjector(
+                fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), outboxes,
+                _progress);
             await using var readiness = new ReadinessMonitor(fleet, database);
             var faults = await new FaultLoop(settings, kinds, injector, _progress).RunAsync(cancellation);
             var drain = await new FinalDrain(fleet, endpoints, senders, direct, all, _progress).RunAsync(cancellation);
@@ -140,7 +143,13 @@ internal sealed class ChaosRun(ChaosSettings settings)
                 ResentFromMemory = [.. fleet.Nodes.SelectMany(n => n.ReadResentFromMemory())],
                 ShardRestarts = [.. fleet.Nodes.SelectMany(n => n.ReadShardRestarts())],
             });
-            IReadOnlyList<string> failures = [.. Verdict.Failures(findings, settings.Limits), .. faults.Failures, .. drain.Failures, .. await readiness.StopAsync()];
+            IReadOnlyList<string> failures =
+            [
+                .. Verdict.Failures(findings, settings.Limits),
+                .. faults.Failures,
+                .. drain.Failures,
+                .. await readiness.StopAsync()
+            ];
             ReportTable.Print(findings, failures);
             fleet.LogMemory();
             return failures;

@@ -70,14 +70,18 @@ internal sealed class FinalDrain(
         var found = new List<HeldEvent>();
         for (long? after = null; ;)
         {
-            var page = await fleet.TryGetAsync($"/v1/subscriptions/{subscription}/events?state={state}&limit=1000{(after is null ? "" : $"&after={after}")}", cancellation);
+            var page = await fleet.TryGetAsync(
+                $"/v1/subscriptions/{subscription}/events?state={state}&limit=1000{(after is null ? "" : $"&after={after}")}",
+                cancellation);
             if (page is not { } events)
             {
                 // No node responded. A placeholder event marks the subscription as stranded.
                 return [new HeldEvent(subscription, LedgerEntry.IdOf(0), Parked: false)];
             }
 
-            found.AddRange(events.GetProperty("events").EnumerateArray().Select(e => new HeldEvent(subscription, e.GetProperty("event_id").GetString()!, state == "parked")));
+            found.AddRange(
+                events.GetProperty("events").EnumerateArray()
+                    .Select(e => new HeldEvent(subscription, e.GetProperty("event_id").GetString()!, state == "parked")));
             if (events.GetProperty("next") is not { ValueKind: JsonValueKind.Number } next)
             {
                 return found;

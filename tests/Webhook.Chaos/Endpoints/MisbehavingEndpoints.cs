@@ -47,7 +47,9 @@ internal sealed class MisbehavingEndpoints : IAsyncDisposable
 
     /// <summary>Writes the arrivals as tab-separated lines: time, subscription, event, status, milliseconds, caller, corruption.</summary>
     public Task SaveAsync(string file) => File.WriteAllLinesAsync(file, _arrivals.OrderBy(a => a.At).Select(a =>
-        string.Create(CultureInfo.InvariantCulture, $"{a.At:O}\t{a.Subscription}\t{a.EventId}\t{a.Status}\t{a.Took.TotalMilliseconds:0}\t{a.Caller}\t{a.Corruption}")));
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{a.At:O}\t{a.Subscription}\t{a.EventId}\t{a.Status}\t{a.Took.TotalMilliseconds:0}\t{a.Caller}\t{a.Corruption}")));
 
     public ValueTask DisposeAsync() => _server.DisposeAsync();
 
@@ -83,7 +85,9 @@ internal sealed class MisbehavingEndpoints : IAsyncDisposable
         var sentAt = long.TryParse(context.Request.Headers["webhook-timestamp"], CultureInfo.InvariantCulture, out var seconds)
             ? DateTimeOffset.FromUnixTimeSeconds(seconds)
             : at;
-        var arrival = new Arrival(at, sentAt, subscription, eventId, status, Stopwatch.GetElapsedTime(start), $"{context.Connection.RemoteIpAddress}", corruption);
+        var arrival = new Arrival(
+            at, sentAt, subscription, eventId, status, Stopwatch.GetElapsedTime(start), $"{context.Connection.RemoteIpAddress}",
+            corruption);
         _arrivals.Enqueue(arrival);
         if (arrival.Delivered)
         {

@@ -24,7 +24,12 @@ internal sealed class FaultInjector(
         await fleet.HealedAsync(cancellation);
         var placement = await fleet.PlacementAsync([.. busy, .. untouchedIds], cancellation);
         var targets = ChooseTargets(steps, placement);
-        var affected = placement.Where(p => !fault.Kind.HitsOnlyNodes() || fault.Kind == FaultKind.KillAll || targets.Exists(t => t.Node.ContactPoint == p.Value)).Select(p => p.Key).ToHashSet();
+        var affected = placement
+            .Where(p => !fault.Kind.HitsOnlyNodes()
+                || fault.Kind == FaultKind.KillAll
+                || targets.Exists(t => t.Node.ContactPoint == p.Value))
+            .Select(p => p.Key)
+            .ToHashSet();
         affected.UnionWith(DirectSubscriptions.InShardsOf(affected));
         var snapshots = await journal.LatestSnapshotsAsync(cancellation);
         await untouched.QueueEventsAsync(untouchedIds, cancellation);
@@ -37,7 +42,9 @@ internal sealed class FaultInjector(
         bystanders.ForEach(node => node.ExpectExit());
         direct.StartQueueing();
         await (databaseFault?.StartLagAsync(cancellation) ?? Task.CompletedTask);
-        var lagging = databaseFault is { IsLossy: true } ? direct.SendDuringLagAsync(placement, () => databaseFault.StandbyGap is not null, cancellation) : null;
+        var lagging = databaseFault is { IsLossy: true }
+            ? direct.SendDuringLagAsync(placement, () => databaseFault.StandbyGap is not null, cancellation)
+            : null;
         var outcomes = await Task.WhenAll(targets
             .Select(t => new NodeFault(t.Node, fleet.Network, database.AllPorts, mayLoseQuorum).InjectAsync(t.Step, cancellation))
             .Concat(databaseFault is null ? [] : [databaseFault.InjectAsync(cancellation)])
@@ -75,7 +82,14 @@ internal sealed class FaultInjector(
         var misreported = await _lossReports.CheckAsync(record.LostRecords is null ? null : record.StandbyGap?.From, survivors, cancellation);
         var unresent = await outboxes.WaitUntilCurrentAsync(cancellation);
         var noSurvivor = fault.Kind == FaultKind.KillMajority && survivors.Count == 0 ? "The remaining node exited instead of taking over." : null;
-        record = record with { Violations = [.. outcomes.Select(o => o.Violation).Append(noSurvivor).Append(undelivered).Append(unresent).OfType<string>(), .. misreported] };
+        record = record with
+        {
+            Violations =
+            [
+                .. outcomes.Select(o => o.Violation).Append(noSurvivor).Append(undelivered).Append(unresent).OfType<string>(),
+                .. misreported
+            ]
+        };
         foreach (var violation in record.Violations)
         {
             progress.Log(violation, "red");

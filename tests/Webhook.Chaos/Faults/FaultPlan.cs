@@ -85,18 +85,19 @@ internal static class FaultPlan
         return (first, kind == FaultKind.TwoNodes ? Single(FaultKind.Kill, delay, random) : Single(database, delay, random, length));
     }
 
-    private static PlannedFault Single(FaultKind kind, TimeSpan pause, Random random, TimeSpan? length = null) => new(kind, random.Next(1_000), pause, length ?? kind switch
-    {
-        // Half restart immediately, as under a service manager. The others stay down until their subscriptions have moved.
-        FaultKind.Kill or FaultKind.KillOldest => random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(40),
-        FaultKind.Terminate or FaultKind.Restore or FaultKind.EmptyDatabaseAndRestore => TimeSpan.Zero,
-        FaultKind.KillAll => Between(random, 0, 10),
-        // Long enough for the split brain resolver to down the survivor, unless it has evicted the other nodes.
-        FaultKind.KillMajority => LongEnoughToBeDowned,
-        FaultKind.Freeze or FaultKind.Cut or FaultKind.Isolate => LongEnoughToBeDowned + Between(random, 0, 10),
-        FaultKind.NoDatabase => LongEnoughToLeave,
-        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, null),
-    });
+    private static PlannedFault Single(FaultKind kind, TimeSpan pause, Random random, TimeSpan? length = null) =>
+        new(kind, random.Next(1_000), pause, length ?? kind switch
+        {
+            // Half restart immediately, as under a service manager. The others stay down until their subscriptions have moved.
+            FaultKind.Kill or FaultKind.KillOldest => random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(40),
+            FaultKind.Terminate or FaultKind.Restore or FaultKind.EmptyDatabaseAndRestore => TimeSpan.Zero,
+            FaultKind.KillAll => Between(random, 0, 10),
+            // Long enough for the split brain resolver to down the survivor, unless it has evicted the other nodes.
+            FaultKind.KillMajority => LongEnoughToBeDowned,
+            FaultKind.Freeze or FaultKind.Cut or FaultKind.Isolate => LongEnoughToBeDowned + Between(random, 0, 10),
+            FaultKind.NoDatabase => LongEnoughToLeave,
+            _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, null),
+        });
 
     private static TimeSpan Between(Random random, int minSeconds, int maxSeconds) =>
         TimeSpan.FromMilliseconds(random.Next(minSeconds * 1_000, (maxSeconds * 1_000) + 1));

@@ -56,7 +56,11 @@ internal sealed class NodeFault(SupervisedNode node, NetworkNamespaces? network,
         }
 
         var code = node.Process.ExitCode;
-        return new(DateTimeOffset.UtcNow, code == 0 || (mayLoseQuorum && code == Downed) ? null : $"{node.ContactPoint} exited with code {code} after SIGTERM.");
+        return new(
+            DateTimeOffset.UtcNow,
+            code == 0 || (mayLoseQuorum && code == Downed)
+                ? null
+                : $"{node.ContactPoint} exited with code {code} after SIGTERM.");
     }
 
     private async Task<StepOutcome> FreezeAsync(TimeSpan duration, CancellationToken cancellation)

@@ -54,7 +54,11 @@ internal sealed class RetentionAccelerator : IAsyncDisposable
                       WHERE persistence_id = ANY($2) AND created BETWEEN $3 AND $4 FOR UPDATE SKIP LOCKED)
                     """,
                     stop, Backdating.Ticks, ids, (now - (Backdating / 2)).UtcTicks, (now - MinAge).UtcTicks);
-                await Sql.ExecuteAsync(database.ConnectionString, $"UPDATE {SweepTable.Name} SET opened_at = 0, due_at = 0 WHERE id = $1", stop, (int)Sweep.Retention);
+                await Sql.ExecuteAsync(
+                    database.ConnectionString,
+                    $"UPDATE {SweepTable.Name} SET opened_at = 0, due_at = 0 WHERE id = $1",
+                    stop,
+                    (int)Sweep.Retention);
             }
             catch (Exception e) when (e is DbException or OperationCanceledException)
             {

@@ -22,7 +22,9 @@ internal static class FleetSetup
             LogFile = Path.Combine(folder, $"node-{i}.log"),
             Settings =
             [
-                $"--Webhook:Delivery:Interval={ChaosSettings.Interval:c}", $"--Webhook:Delivery:Timeout={ChaosSettings.Timeout:c}", $"--Webhook:Delivery:Retries={ChaosSettings.Retries}",
+                $"--Webhook:Delivery:Interval={ChaosSettings.Interval:c}",
+                $"--Webhook:Delivery:Timeout={ChaosSettings.Timeout:c}",
+                $"--Webhook:Delivery:Retries={ChaosSettings.Retries}",
                 $"--Webhook:Cluster:PassivateAfter={ChaosSettings.PassivateAfter:c}",
                 .. network is null ? Array.Empty<string>() : [$"--Webhook:Delivery:AllowedNetworks:1={network.Network}"],
             ],

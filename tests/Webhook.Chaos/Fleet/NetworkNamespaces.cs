@@ -69,7 +69,8 @@ internal sealed class NetworkNamespaces : IAsyncDisposable
         "-n", Namespace(from), "neigh", "replace", $"{AddressOf(to)}", "lladdr", BlackHole, "nud", "permanent", "dev", "eth0"));
 
     /// <summary>Reverts <see cref="IsolateAsync"/>.</summary>
-    public Task RejoinAsync(int node) => ForEachPeerAsync(node, (from, to) => IpAsync("-n", Namespace(from), "neigh", "del", $"{AddressOf(to)}", "dev", "eth0"));
+    public Task RejoinAsync(int node) =>
+        ForEachPeerAsync(node, (from, to) => IpAsync("-n", Namespace(from), "neigh", "del", $"{AddressOf(to)}", "dev", "eth0"));
 
     /// <summary>Drops all packets between a node and these ports of the host, on open and new connections. Neither end is told.</summary>
     public Task SilenceAsync(int node, IEnumerable<int> ports)

@@ -73,7 +73,8 @@ internal static class SenderCommand
 
     /// <summary>Serves the subscriptions in turn. After the stop, each gets one more event, because only new data ends a suspension.</summary>
     private static async Task CommitLessonsAsync(
-        LessonOutbox outbox, RecordingSender sender, SqliteConnection connection, TextWriter ledger, string[] subscriptions, TimeSpan every, CancellationToken stop)
+        LessonOutbox outbox, RecordingSender sender, SqliteConnection connection, TextWriter ledger, string[] subscriptions,
+        TimeSpan every, CancellationToken stop)
     {
         var watch = Stopwatch.StartNew();
         var numbers = new long[subscriptions.Length];

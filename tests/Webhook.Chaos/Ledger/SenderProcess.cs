@@ -26,7 +26,10 @@ internal sealed class SenderProcess : IDisposable
             typeof(SenderProcess).Assembly.Location, SenderCommand.Name, "--host", $"{host}", "--folder", folder,
             "--every-ms", $"{every.TotalMilliseconds:0}", "--contact", .. contacts, "--subscription", .. subscriptions,
         ];
-        return new SenderProcess(Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!, folder);
+        return new SenderProcess(
+            Process.Start(
+                new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!,
+            folder);
     }
 
     /// <returns>Whether the sender drained its outbox and exited in time.</returns>

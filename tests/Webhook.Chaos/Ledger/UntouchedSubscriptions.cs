@@ -31,7 +31,10 @@ internal sealed class UntouchedSubscriptions(NodeFleet fleet, MisbehavingEndpoin
     {
         await Task.WhenAll(ids.Select(id => fleet.SendAsync(PostIntegrityCheck.CreateLesson(id, EventId, DateTimeOffset.UtcNow), cancellation)));
         await Eventually.TrueAsync(
-            () => ids.All(id => endpoints.WasAttempted(id, EventId)), () => "each untouched subscription has made its first attempt", FirstAttemptTimeout, cancellation);
+            () => ids.All(id => endpoints.WasAttempted(id, EventId)),
+            () => "each untouched subscription has made its first attempt",
+            FirstAttemptTimeout,
+            cancellation);
     }
 
     /// <returns>Whether all events were delivered by the deadline.</returns>
@@ -39,7 +42,11 @@ internal sealed class UntouchedSubscriptions(NodeFleet fleet, MisbehavingEndpoin
     {
         try
         {
-            await Eventually.TrueAsync(() => ids.All(id => endpoints.HasReceived(id, EventId)), () => "all events are delivered", deadline - DateTimeOffset.UtcNow, cancellation);
+            await Eventually.TrueAsync(
+                () => ids.All(id => endpoints.HasReceived(id, EventId)),
+                () => "all events are delivered",
+                deadline - DateTimeOffset.UtcNow,
+                cancellation);
             return true;
         }
         catch (TimeoutException)

@@ -26,7 +26,9 @@ internal static class FaultFindings
                     && a.At <= fault.AffectsUntil))
             .GroupBy(a => a.Subscription)
             .Sum(s => Math.Min(s.DistinctBy(a => a.EventId).Count(), maxUnrecorded + Behaviours.MaxInFlight(s.Key)));
-        var untouched = Reconciliation.FirstDeliveries(deliveries.Where(a => fault.Untouched.Contains(a.Subscription) && a.At <= fault.UntouchedDeadline)).ToList();
+        var untouched = Reconciliation
+            .FirstDeliveries(deliveries.Where(a => fault.Untouched.Contains(a.Subscription) && a.At <= fault.UntouchedDeadline))
+            .ToList();
         return new FaultFinding(
             fault,
             duplicates.Count(d => d.Fault == index),

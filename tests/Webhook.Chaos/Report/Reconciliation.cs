@@ -45,7 +45,11 @@ internal static class Reconciliation
             Stranded = Sorted(queued),
             Duplicates = duplicates,
             OutOfOrder = FindOutOfOrder(evidence, recovered.Concat(maybeRecovered)),
-            Corrupted = [.. evidence.Arrivals.Where(a => a.Corruption is not null && a.Status != Behaviours.NoResponse).Select(a => $"{KeyOf(a)}: {a.Corruption}")],
+            Corrupted =
+            [
+                .. evidence.Arrivals.Where(a => a.Corruption is not null && a.Status != Behaviours.NoResponse)
+                    .Select(a => $"{KeyOf(a)}: {a.Corruption}")
+            ],
             Early = Lateness.FindEarly(evidence),
             SenderFailures = failures.CountBy(e => e.Result).ToDictionary(),
             LongestReceipt = evidence.Ledger.Select(e => e.Waited).DefaultIfEmpty().Max(),

@@ -28,7 +28,9 @@ internal static class Verdict
             Check(fault.Subscriptions.Count > 0, $"{name} affected no subscription, so it proves nothing.");
             Check(fault.LostRecords is not 0, $"{name} lost no records, so it proves nothing.");
             Check(fault.Healed is not null, $"{name}: the cluster did not heal in time.");
-            Check(fault.NewerSnapshots >= limits.MinNewerSnapshots, $"{name}: {fault.NewerSnapshots} newer snapshots were saved; the scenario needs {limits.MinNewerSnapshots}.");
+            Check(
+                fault.NewerSnapshots >= limits.MinNewerSnapshots,
+                $"{name}: {fault.NewerSnapshots} newer snapshots were saved; the scenario needs {limits.MinNewerSnapshots}.");
             Check(finding.Duplicates <= finding.InFlight, $"{name} caused {finding.Duplicates} duplicates with {finding.InFlight} events in flight.");
         }
 
@@ -37,7 +39,9 @@ internal static class Verdict
         CheckTime("worst time to resume after a kill", Worst(kills), limits.KillWorst);
         CheckTime("worst time to resume after SIGTERM", Worst(TimesToResume(findings, FaultKind.Terminate)), limits.TerminateWorst);
         CheckTime("worst time to resume after a database outage", Worst(DatabaseRecoveries(findings)), limits.DatabaseWorst);
-        Check(limits.MaxDuplicates is null || findings.Duplicates.Count <= limits.MaxDuplicates, $"There were {findings.Duplicates.Count} duplicates; the limit is {limits.MaxDuplicates}.");
+        Check(
+            limits.MaxDuplicates is null || findings.Duplicates.Count <= limits.MaxDuplicates,
+            $"There were {findings.Duplicates.Count} duplicates; the limit is {limits.MaxDuplicates}.");
         Check(!limits.NeedsRetention || findings.DeletedRecords > 0, "The retention sweep deleted no records.");
         return failures;
 

@@ -29,7 +29,8 @@ internal sealed class WaitingRun(int subscriptions, TimeSpan interval, int nodes
         {
             await using var database = await PostgresServer.StartNewAsync(IPAddress.Loopback);
             await using var endpoint = await OnceFailingEndpoint.StartAsync(subscriptions);
-            await using var fleet = new NodeFleet(FleetSetup.OnLoopback(nodes, database, folder, [$"--Webhook:Delivery:Interval={interval:c}"]), null, _progress);
+            await using var fleet = new NodeFleet(
+                FleetSetup.OnLoopback(nodes, database, folder, [$"--Webhook:Delivery:Interval={interval:c}"]), null, _progress);
             await fleet.StartAsync(cancellation);
             return await RunAsync(fleet, endpoint, cancellation);
         }
@@ -56,7 +57,11 @@ internal sealed class WaitingRun(int subscriptions, TimeSpan interval, int nodes
             }, cancellation);
         }
 
-        await Eventually.TrueAsync(() => endpoint.Failed == subscriptions, () => $"all first attempts have failed ({endpoint.Failed} so far)", Timeout, cancellation);
+        await Eventually.TrueAsync(
+            () => endpoint.Failed == subscriptions,
+            () => $"all first attempts have failed ({endpoint.Failed} so far)",
+            Timeout,
+            cancellation);
         _progress.Log($"All subscriptions are waiting {interval.TotalMinutes:0.#} minutes for their retry");
         fleet.LogMemory();
         await KillBeforeTheFirstIsDueAsync(fleet, endpoint, cancellation);
@@ -85,7 +90,11 @@ internal sealed class WaitingRun(int subscriptions, TimeSpan interval, int nodes
         var lastDue = endpoint.Attempts.Max(a => a.Failed!.Value) + interval;
         try
         {
-            await Eventually.TrueAsync(() => endpoint.Delivered == subscriptions, () => "all retries have arrived", lastDue + Timeout - DateTimeOffset.UtcNow, cancellation);
+            await Eventually.TrueAsync(
+                () => endpoint.Delivered == subscriptions,
+                () => "all retries have arrived",
+                lastDue + Timeout - DateTimeOffset.UtcNow,
+                cancellation);
         }
         catch (TimeoutException)
         {

@@ -20,7 +20,8 @@ public class PayloadTransformerTests
     [InlineData("user.missing || user.email", "\"sample@example.com\"")]
     [InlineData("[event_id(), is_test()]", """["test-1",true]""")]
     [InlineData("{passed: score_percent >= `50`, kind: 'lesson', version: `2`}", """{"passed":true,"kind":"lesson","version":2}""")]
-    public void It_selects_and_renames(string expression, string expected) => Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload)));
+    public void It_selects_and_renames(string expression, string expected) =>
+        Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload)));
 
     [Theory]
     [InlineData("Transform the payload")]
@@ -46,9 +47,15 @@ public class PayloadTransformerTests
     [InlineData("{p: a.price, b: a.big, t: a.tiny}", """{"p":2.50,"b":12345678901234567890.10,"t":1e-7}""")]
     [InlineData("{at: a.at, name: a.name, none: a.none}", """{"at":"2015-04-28T14:36:22.1234567Z","name":"Zoë \"Z\" <b>","none":null}""")]
     [InlineData("{text: to_string(a.price), number: to_number('1.50')}", """{"text":"2.50","number":1.50}""")]
-    [InlineData("{sorted: sort(scores), top: max(scores), all: people[?age > `10`].n, equal: scores[?@ == `85`]}", """{"sorted":[3,10,85.0],"top":85.0,"all":["x"],"equal":[85.0]}""")]
-    [InlineData("[people[*].age, people[*].none, people[].{n: n}, [a][*].none, people[-1].n, scores[::-1], keys(people[0])]", """[[30,5],[],[{"n":"x"},{"n":"y"}],[],"y",[10,85.0,3],["n","age"]]""")]
-    [InlineData("[sort([`3`, `2.50`, `12345678901`]), [min([`3`, `2.50`]), max(people[].n)], sort_by(people, &age)[].n, [max_by(people, &age).n, min_by(people, &n).n], max(`[]`)]", """[[2.50,3,12345678901],[2.50,"y"],["y","x"],["x","x"],null]""")]
+    [InlineData(
+        "{sorted: sort(scores), top: max(scores), all: people[?age > `10`].n, equal: scores[?@ == `85`]}",
+        """{"sorted":[3,10,85.0],"top":85.0,"all":["x"],"equal":[85.0]}""")]
+    [InlineData(
+        "[people[*].age, people[*].none, people[].{n: n}, [a][*].none, people[-1].n, scores[::-1], keys(people[0])]",
+        """[[30,5],[],[{"n":"x"},{"n":"y"}],[],"y",[10,85.0,3],["n","age"]]""")]
+    [InlineData(
+        "[sort([`3`, `2.50`, `12345678901`]), [min([`3`, `2.50`]), max(people[].n)], sort_by(people, &age)[].n, [max_by(people, &age).n, min_by(people, &n).n], max(`[]`)]",
+        """[[2.50,3,12345678901],[2.50,"y"],["y","x"],["x","x"],null]""")]
     [InlineData("merge(a, {price: `3.10`}).price", "3.10")]
     [InlineData("{x: a, y: {price: `1`}, z: `{}`}.*.price", "[2.50,1]")]
     public void Numbers_dates_and_texts_stay_as_they_were_written(string expression, string expected) =>
@@ -99,14 +106,18 @@ public class PayloadTransformerTests
     {
         const string expression = "{id: event_id(), learner: user.id, test: is_test()}";
         Assert.Equal("""{"id":"event-7","learner":"1","test":false}""", TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload, "event-7")));
-        Assert.Equal("""{"id":"test-8","learner":"1","test":true}""", TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload, "test-8", isTest: true)));
+        Assert.Equal(
+            """{"id":"test-8","learner":"1","test":true}""",
+            TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload, "test-8", isTest: true)));
     }
 
     [Fact]
     public void Each_event_has_a_UUID_that_others_can_compute()
     {
         // By Python: uuid.uuid5(uuid.UUID("e1686c14-e60e-41ee-bc11-9567f314c9c4"), "customer-1/event-7")
-        Assert.Equal("\"c5c5c7df-fe15-5de8-b3a6-cbb8909fa29b\"", TextOf(PayloadTransformer.Transform("event_uuid()", SampleLesson.Payload, "event-7", subscriptionId: "customer-1")));
+        Assert.Equal(
+            "\"c5c5c7df-fe15-5de8-b3a6-cbb8909fa29b\"",
+            TextOf(PayloadTransformer.Transform("event_uuid()", SampleLesson.Payload, "event-7", subscriptionId: "customer-1")));
         Assert.NotEqual(EventUuid.Create("customer-1", "event-7"), EventUuid.Create("customer-2", "event-7"));
     }
 

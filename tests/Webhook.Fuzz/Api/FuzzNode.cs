@@ -29,7 +29,15 @@ internal sealed class FuzzNode : IDisposable
             services => services.AddSingleton<IWebhookPoster, EchoPoster>());
         _node.StartAsync().GetAwaiter().GetResult();
         var address = _node.Urls.Single();
-        Http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, ActivityHeadersPropagator = null, RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1 }) { BaseAddress = new Uri(address) };
+        Http = new HttpClient(new SocketsHttpHandler
+        {
+            AllowAutoRedirect = false,
+            ActivityHeadersPropagator = null,
+            RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1
+        })
+        {
+            BaseAddress = new Uri(address)
+        };
         Eventually.TrueAsync(IsReadyAsync, () => "the node is ready", seconds: 60).GetAwaiter().GetResult();
     }
 

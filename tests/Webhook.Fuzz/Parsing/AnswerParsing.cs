@@ -27,11 +27,18 @@ internal static partial class AnswerParsing
     {
         var end = text.IndexOf('\n', StringComparison.Ordinal);
         var (secret, body) = end < 0 ? (text, text) : (text[..end], text[(end + 1)..]);
-        var request = new PostRequest(Url, new SubscriptionSettings(Url.OriginalString, new Secret(secret), 1, null, null, null), "event-1", default, IsTest: false);
+        var request = new PostRequest(
+            Url,
+            new SubscriptionSettings(Url.OriginalString, new Secret(secret), 1, null, null, null),
+            "event-1",
+            default,
+            IsTest: false);
         var excerpt = ResponseBody.Read(Encoding.UTF8.GetBytes(body), SecretRedactor.For(request)).Excerpt;
         Surface.Promise(Encoding.UTF8.GetByteCount(excerpt) <= 256 && !excerpt.Any(char.IsControl), "An excerpt is short and one line.");
         var hidden = secret[SecretRedactor.PublicPrefixLength(secret)..];
-        Surface.Promise(LongWord().IsMatch(hidden) || !Shows(excerpt, LettersOf(hidden)), "An excerpt shows no eight letters or digits of a secret in a row, but for ordinary words.");
+        Surface.Promise(
+            LongWord().IsMatch(hidden) || !Shows(excerpt, LettersOf(hidden)),
+            "An excerpt shows no eight letters or digits of a secret in a row, but for ordinary words.");
     }
 
     private static bool Shows(string excerpt, string secret)
@@ -39,7 +46,8 @@ internal static partial class AnswerParsing
         // A mark that the end of the excerpt cut is no text of the endpoint's.
         var pieces = excerpt.Split(Struck);
         var shown = pieces.Select(LettersOf).ToList();
-        return Enumerable.Range(0, Math.Max(0, secret.Length - Telling + 1)).Any(at => shown.Exists(p => p.Contains(secret.Substring(at, Telling), StringComparison.Ordinal)));
+        return Enumerable.Range(0, Math.Max(0, secret.Length - Telling + 1))
+            .Any(at => shown.Exists(p => p.Contains(secret.Substring(at, Telling), StringComparison.Ordinal)));
     }
 
     [GeneratedRegex(@"\p{L}{8}")]

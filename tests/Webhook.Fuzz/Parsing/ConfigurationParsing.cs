@@ -18,7 +18,10 @@ internal static class ConfigurationParsing
         }
 
         Surface.Promise(Networks.Parse(network.ToString()) == network, "A network reads the same as it is written.");
-        Surface.Promise(new EgressPolicy([text]).GetBlockReason(network.BaseAddress) is null || EmbeddedIPv4.From(network.BaseAddress).Addresses.Count > 0, "An allowed network's own address is let through unless it leads elsewhere.");
+        Surface.Promise(
+            new EgressPolicy([text]).GetBlockReason(network.BaseAddress) is null
+                || EmbeddedIPv4.From(network.BaseAddress).Addresses.Count > 0,
+            "An allowed network's own address is let through unless it leads elsewhere.");
         _ = new EgressPolicy([text]).GetBlockReason(IPAddress.Loopback);
     }
 

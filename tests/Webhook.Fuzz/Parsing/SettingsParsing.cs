@@ -70,7 +70,9 @@ internal static class SettingsParsing
         }
 
         var result = PayloadTransformer.Transform(text, SampleLesson.Payload);
-        Surface.Promise(result.Error is null ? result.Body.Length is > 0 and <= 64 * 1024 : result.Error.Length > 0, "A transformation gives a body or says why not.");
+        Surface.Promise(
+            result.Error is null ? result.Body.Length is > 0 and <= 64 * 1024 : result.Error.Length > 0,
+            "A transformation gives a body or says why not.");
         if (result.Error is null)
         {
             using var body = JsonDocument.Parse(result.Body, new JsonDocumentOptions { MaxDepth = 1_000 });

@@ -62,7 +62,9 @@ internal sealed class ApiSurface : Surface
         var answer = await _node.Http.SendAsync(request);
         var text = await answer.Content.ReadAsStringAsync();
         Promise((int)answer.StatusCode < 500, $"No call is answered as an error of the server: {answer.StatusCode} {text}");
-        Promise(!text.Contains("   at ", StringComparison.Ordinal) && !text.Contains("Exception:", StringComparison.Ordinal), $"No answer shows the machine: {text}");
+        Promise(
+            !text.Contains("   at ", StringComparison.Ordinal) && !text.Contains("Exception:", StringComparison.Ordinal),
+            $"No answer shows the machine: {text}");
         return answer;
     }
 }

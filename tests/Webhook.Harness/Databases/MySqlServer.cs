@@ -161,7 +161,12 @@ public sealed class MySqlServer : IReplicatedServer
             $"--socket={Path.Combine(_folder, "socket")}", $"--pid-file={Path.Combine(_folder, "pid")}", $"--init-file={users}", "--skip-name-resolve",
             "--max-connections=500", .. options,
         ];
-        _process = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = "/" })!;
+        _process = Process.Start(new ProcessStartInfo(words[0], words[1..])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = "/"
+        })!;
         _process.OutputDataReceived += (_, line) => _output.Add(line.Data);
         _process.ErrorDataReceived += (_, line) => _output.Add(line.Data);
         _process.BeginOutputReadLine();
@@ -202,7 +207,8 @@ public sealed class MySqlServer : IReplicatedServer
 
         try
         {
-            await using var connection = new MySqlConnection(new MySqlConnectionStringBuilder(_connection.ConnectionString) { Pooling = false }.ConnectionString);
+            await using var connection = new MySqlConnection(
+                new MySqlConnectionStringBuilder(_connection.ConnectionString) { Pooling = false }.ConnectionString);
             await connection.OpenAsync();
             return true;
         }

@@ -84,7 +84,12 @@ public sealed class PostgresServer : IReplicatedServer
             "-c", "max_connections=500",
         ];
         _process?.Dispose();
-        _process = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = "/" })!;
+        _process = Process.Start(new ProcessStartInfo(words[0], words[1..])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            WorkingDirectory = "/"
+        })!;
         _process.OutputDataReceived += (_, line) => _output.Add(line.Data);
         _process.ErrorDataReceived += (_, line) => _output.Add(line.Data);
         _process.BeginOutputReadLine();
@@ -152,7 +157,11 @@ public sealed class PostgresServer : IReplicatedServer
         var connection = new NpgsqlConnectionStringBuilder(ConnectionString) { Port = port ?? Ports.Free(IPAddress.Parse(_connection.Host!)) };
         var standby = new PostgresServer(_binaries, Directory.CreateTempSubdirectory("webhook-postgres-").FullName, connection);
         await ServiceUser.OwnAsync(standby._folder);
-        await ToolRun.OfAsync([.. ServiceUser.Launcher, Path.Combine(_binaries, "pg_basebackup"), "-D", standby.DataFolder, "--checkpoint=fast", "--no-sync", $"--dbname={Uri("postgres")}"]);
+        await ToolRun.OfAsync(
+            [
+                .. ServiceUser.Launcher, Path.Combine(_binaries, "pg_basebackup"), "-D", standby.DataFolder, "--checkpoint=fast",
+                "--no-sync", $"--dbname={Uri("postgres")}"
+            ]);
         await standby.FollowAsync(this);
         return standby;
     }
@@ -239,7 +248,11 @@ public sealed class PostgresServer : IReplicatedServer
         await ServiceUser.OwnAsync(_folder);
 
         // The empty data folder need not outlive the machine; what the server writes into it is synced.
-        await ToolRun.OfAsync([.. ServiceUser.Launcher, Path.Combine(_binaries, "initdb"), "-D", DataFolder, "-U", Name, "-E", "UTF8", "--locale=C", "-A", "scram-sha-256", "--pwfile", password, "--no-sync"]);
+        await ToolRun.OfAsync(
+            [
+                .. ServiceUser.Launcher, Path.Combine(_binaries, "initdb"), "-D", DataFolder, "-U", Name, "-E", "UTF8",
+                "--locale=C", "-A", "scram-sha-256", "--pwfile", password, "--no-sync"
+            ]);
         File.Delete(password);
         if (!IPAddress.IsLoopback(IPAddress.Parse(_connection.Host!)))
         {

@@ -9,5 +9,6 @@ internal static class ServiceUser
     public static string[] Launcher => Environment.IsPrivilegedProcess ? ["setpriv", $"--reuid={Nobody}", $"--regid={Nobody}", "--clear-groups", "--"] : [];
 
     /// <summary>Makes this user the owner of a folder and its contents.</summary>
-    public static Task OwnAsync(string folder) => Environment.IsPrivilegedProcess ? ToolRun.OfAsync("chown", "-R", $"{Nobody}:{Nobody}", folder) : Task.CompletedTask;
+    public static Task OwnAsync(string folder) =>
+        Environment.IsPrivilegedProcess ? ToolRun.OfAsync("chown", "-R", $"{Nobody}:{Nobody}", folder) : Task.CompletedTask;
 }

@@ -54,7 +54,9 @@ public sealed class PrometheusServer : IAsyncDisposable
             .Where(a => a.GetProperty("state").GetString() == "firing")
             // An alert can fire several times, with different labels.
             .DistinctBy(a => a.GetProperty("labels").GetProperty("alertname").GetString())
-            .ToDictionary(a => a.GetProperty("labels").GetProperty("alertname").GetString()!, a => a.GetProperty("annotations").GetProperty("summary").GetString()!);
+            .ToDictionary(
+                a => a.GetProperty("labels").GetProperty("alertname").GetString()!,
+                a => a.GetProperty("annotations").GetProperty("summary").GetString()!);
     }
 
     /// <summary>Runs an instant query that has at most one result. Returns null if there is no data.</summary>

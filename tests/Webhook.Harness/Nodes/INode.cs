@@ -47,7 +47,9 @@ public static class NodeCalls
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             timeout.CancelAfter(TimeSpan.FromSeconds(8));
             // Without the regions, whose statistics wait for a node that is gone.
-            var members = (await node.Api.GetFromJsonAsync<JsonElement>("/v1/cluster?regions=false", timeout.Token)).GetProperty("members").EnumerateArray().ToList();
+            var members = (await node.Api.GetFromJsonAsync<JsonElement>("/v1/cluster?regions=false", timeout.Token))
+                .GetProperty("members").EnumerateArray()
+                .ToList();
             return members.Count == count && members.TrueForAll(m => m.GetProperty("status").GetString() == "Up" && m.GetProperty("reachable").GetBoolean());
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException or IOException)
@@ -84,7 +86,8 @@ public static class NodeCalls
     /// <summary>Hands over a small event, once, and gives the node's answer.</summary>
     public static async Task<HttpResponseMessage> HandOverAsync(this INode node, string subscription, string eventId)
     {
-        const string Body = """{"user":{"id":"1","name":"Sample Sampleson","email":""},"lesson":{"id":"1000","title":"A Sample Lesson"},"completed_at":"2015-04-28T14:36:24Z"}""";
+        const string Body =
+            """{"user":{"id":"1","name":"Sample Sampleson","email":""},"lesson":{"id":"1000","title":"A Sample Lesson"},"completed_at":"2015-04-28T14:36:24Z"}""";
         using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/subscriptions/{subscription}/events")
         {
             Content = new StringContent(Body, Encoding.UTF8, "application/json"),
@@ -95,7 +98,8 @@ public static class NodeCalls
 
     /// <summary>Hands over a small event as senders do: asked to come again later (503), it does so for a minute.</summary>
     /// <exception cref="InvalidOperationException">The node said no; the message holds its answer.</exception>
-    public static Task HandOverUntilAcceptedAsync(this INode node, string subscription, string eventId) => UntilTakenAsync(() => node.HandOverAsync(subscription, eventId));
+    public static Task HandOverUntilAcceptedAsync(this INode node, string subscription, string eventId) =>
+        UntilTakenAsync(() => node.HandOverAsync(subscription, eventId));
 
     private static async Task<string> UntilTakenAsync(Func<Task<HttpResponseMessage>> call)
     {

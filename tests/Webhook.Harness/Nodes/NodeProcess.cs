@@ -185,5 +185,7 @@ public sealed class NodeProcess : INode, IDisposable
     }
 
     private static bool IsRemarkable(string line) =>
-        !line.Contains("info: ", StringComparison.Ordinal) || line.Contains("[Cluster (", StringComparison.Ordinal) || line.Contains("downingProvider", StringComparison.Ordinal);
+        !line.Contains("info: ", StringComparison.Ordinal)
+        || line.Contains("[Cluster (", StringComparison.Ordinal)
+        || line.Contains("downingProvider", StringComparison.Ordinal);
 }

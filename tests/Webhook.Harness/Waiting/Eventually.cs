@@ -15,7 +15,8 @@ public static class Eventually
     public static Task TrueAsync(Func<Task<bool>> condition, string what, int seconds = 30) => TrueAsync(condition, () => what, seconds);
 
     /// <summary>Waits up to three times <paramref name="seconds"/>, which is the limit for an idle machine.</summary>
-    public static Task TrueAsync(Func<Task<bool>> condition, Func<string> what, int seconds = 30) => TrueAsync(condition, what, TimeSpan.FromSeconds(3 * seconds));
+    public static Task TrueAsync(Func<Task<bool>> condition, Func<string> what, int seconds = 30) =>
+        TrueAsync(condition, what, TimeSpan.FromSeconds(3 * seconds));
 
     /// <summary>Waits for <paramref name="condition"/>, at most <paramref name="timeout"/>.</summary>
     public static Task TrueAsync(Func<bool> condition, Func<string> what, TimeSpan timeout, CancellationToken cancellation = default) =>

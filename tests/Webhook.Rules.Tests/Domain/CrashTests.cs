@@ -109,7 +109,12 @@ public class CrashTests
     {
         var at = DateTimeOffset.UnixEpoch;
         var settings = new SubscriptionSettings("https://example.com/hook", null, 1, null, null, null);
-        SubscriptionEvent[] history = [new SubscriptionCreated(1, settings, at), new EventAccepted("a", at, "{}"u8.ToArray()), new EventAccepted("a", at, "{}"u8.ToArray())];
+        SubscriptionEvent[] history =
+        [
+            new SubscriptionCreated(1, settings, at),
+            new EventAccepted("a", at, "{}"u8.ToArray()),
+            new EventAccepted("a", at, "{}"u8.ToArray())
+        ];
         var state = history.Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply);
         Assert.Equal((1, 2L, 3L), (state.Held.Count, state.Held.Find("a")!.Position, state.LastRecord));
     }

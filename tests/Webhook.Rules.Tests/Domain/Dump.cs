@@ -12,10 +12,13 @@ internal static class Dump
             .AppendLine($"{state.LastRecord} {state.Generation} {state.RetryEpoch} {state.ControlVersion}")
             .AppendLine($"{state.Delivered} {state.LastNumber} {state.CompleteUntil}")
             .AppendLine($"{state.IsCancelled} {state.CancelledAt} {state.IsPaused} {state.IsSuspended} {state.Retry} {state.LastError}")
-            .AppendLine($"{state.Settings} {state.Settings?.Authorization?.Value} {state.Settings?.SigningSecret?.Value} {state.Settings?.PreviousSecret?.Value}")
+            .AppendLine(
+                $"{state.Settings} {state.Settings?.Authorization?.Value} {state.Settings?.SigningSecret?.Value} {state.Settings?.PreviousSecret?.Value}")
             .AppendLine($"refused {string.Join(' ', state.ConsecutiveRefusals.Order(StringComparer.Ordinal))}")
             .AppendLine($"aside {string.Join(' ', state.Held.Deferred)}, {state.Held.Bytes} bytes");
-        text.AppendLine($"{state.Notifications.Outage} {state.Notifications.NearlyFullOf} {state.Notifications.OperatorsSince}").AppendJoin('\n', state.Notifications.Waiting).AppendLine();
+        text.AppendLine($"{state.Notifications.Outage} {state.Notifications.NearlyFullOf} {state.Notifications.OperatorsSince}")
+            .AppendJoin('\n', state.Notifications.Waiting)
+            .AppendLine();
         text.AppendLine($"{state.Outages?.Open} {string.Join(' ', state.Outages?.Ended ?? [])}");
         foreach (var (place, held) in state.Held.Queued.Concat(state.Held.Parked))
         {

@@ -39,7 +39,10 @@ public class GenerationTests
         subscription.Minutes(60);
         var stored = Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, maxInFlight: 2));
         Assert.True(stored.Created);
-        Assert.Equal((2, 2, 1, 2, false), (stored.View.Generation, stored.View.Undelivered, stored.View.Parked, stored.View.Delivered, stored.View.AuthorizationSet));
+        Assert.Equal(
+            (2, 2, 1, 2, false),
+            (stored.View.Generation, stored.View.Undelivered, stored.View.Parked, stored.View.Delivered,
+                stored.View.AuthorizationSet));
         Assert.Equal(["a", "b"], subscription.OpenIds);
         Assert.All(new[] { "done", "parked", "a" }, id => Assert.IsType<Duplicate>(subscription.Accept(id)));
         subscription.Finish("a", End.Ok);
@@ -102,7 +105,10 @@ public class GenerationTests
         subscription.Cancel();
         Assert.IsType<CommandRejected>(subscription.Put(url: "https://example.org/hook"));
         subscription.Seconds(1);
-        Assert.Equal((2, 0), (Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, discard: false)).View.Generation, subscription.View.Undelivered));
+        Assert.Equal(
+            (2, 0),
+            (Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, discard: false)).View.Generation,
+                subscription.View.Undelivered));
         Assert.IsType<Accepted>(subscription.Accept("a", "another payload"));
     }
 
@@ -210,7 +216,10 @@ public class GenerationTests
         var subscription = TestSubscription.Missing();
         Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(subscription.Accept("a")).Reason);
         Assert.All(
-            [subscription.Pause(), subscription.Resume(), subscription.Cancel(), subscription.Replay(), subscription.ReplayDelivered("a"), subscription.Drop("a")],
+            [
+                subscription.Pause(), subscription.Resume(), subscription.Cancel(), subscription.Replay(),
+                subscription.ReplayDelivered("a"), subscription.Drop("a")
+            ],
             answer => Assert.Equal(CommandError.NotFound, Assert.IsType<CommandRejected>(answer).Reason));
         Assert.Empty(subscription.Journal);
     }

@@ -40,7 +40,11 @@ public class ViewTests
         {
             subscription.Finish("a", number == 2 ? End.Timeout : End.Broken);
             Assert.Equal(
-                new RetryView(number, 3, TestSubscription.Epoch.AddMinutes(5 * number), number == 2 ? "No answer within 15 s." : "HTTP 500 Internal Server Error.")
+                new RetryView(
+                    number,
+                    3,
+                    TestSubscription.Epoch.AddMinutes(5 * number),
+                    number == 2 ? "No answer within 15 s." : "HTTP 500 Internal Server Error.")
                 {
                     ErrorKind = number == 2 ? ErrorKind.NoResponse : ErrorKind.Other,
                 },
@@ -60,7 +64,9 @@ public class ViewTests
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.Finish("a", End.Refused);
-        Assert.Equal((Phase.Idle, 1, (DateTimeOffset?)TestSubscription.Epoch.AddMinutes(5)), (subscription.Phase, subscription.View.Undelivered, subscription.View.NextDueAt));
+        Assert.Equal(
+            (Phase.Idle, 1, (DateTimeOffset?)TestSubscription.Epoch.AddMinutes(5)),
+            (subscription.Phase, subscription.View.Undelivered, subscription.View.NextDueAt));
         Assert.Null(subscription.View.Retry);
     }
 

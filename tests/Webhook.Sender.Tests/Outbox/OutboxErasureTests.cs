@@ -51,7 +51,14 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
         var table = new OutboxTable(database.Connect, Keep);
         await table.TryLeaseAsync("lease", default);
         var others = Others.Select(user => EventOf("other", user)).ToList();
-        await database.CommitAsync(outbox, [EventOf("resent", Ann), EventOf("kept", Ann), EventOf("former-address", Ann with { Email = "lee@example.com" }), .. others]);
+        await database.CommitAsync(
+            outbox,
+            [
+                EventOf("resent", Ann),
+                EventOf("kept", Ann),
+                EventOf("former-address", Ann with { Email = "lee@example.com" }),
+                .. others
+            ]);
         await table.RemoveAsync((await table.ReadAsync(PollRange.Beginning, [], default)).Select(ReceiptOf), default);
         await table.Kept!.ResendAsync(DateTimeOffset.UnixEpoch, new HashSet<string> { "resent" }, default);
         var truncated = Ann with { CustomFields = new CustomFields().Add("notes", new string('€', 100_000)) };
@@ -109,7 +116,9 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
 
         var erasing = outbox.EraseLearnerAsync(id: Id);
         await Eventually.TrueAsync(
-            async () => erasing.IsCompleted || await database.ReadAsync("SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'") is not [],
+            async () => erasing.IsCompleted
+                || await database.ReadAsync(
+                    "SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'") is not [],
             "the erasure is waiting for the dispatcher");
         await dispatcher.CommitAsync();
 
@@ -127,7 +136,8 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
 
     private static Task RunSqlAsync(ServiceDatabase database, string kind, string email, string id)
     {
-        var sql = Repository.Read("docs", "samples", "outbox", $"erase-{kind.ToLowerInvariant()}.sql").Replace("ann@example.com", email, StringComparison.Ordinal);
+        var sql = Repository.Read("docs", "samples", "outbox", $"erase-{kind.ToLowerInvariant()}.sql")
+            .Replace("ann@example.com", email, StringComparison.Ordinal);
         var literal = $"'{(kind == ServiceDatabases.MariaDb ? id.Replace(@"\", @"\\", StringComparison.Ordinal) : id)}'";
         return new ServiceDatabase(Connect).ExecuteAsync(Regex.Replace(sql, "''(?= AS id)|(?<=@id = )''", _ => literal));
 

@@ -139,7 +139,11 @@ public sealed class LostRecordsTests
             await table.UpsertAsync([new SubscriptionListRow(Id, "example.com", phase, 1, 0, null, 1, number)]);
         }
 
-        Assert.Equal("Paused", Assert.Single(await new SubscriptionListSearch(table).PageAsync(new SubscriptionListFilter(), after: null, before: null, 10)).Phase);
+        Assert.Equal(
+            "Paused",
+            Assert.Single(
+                await new SubscriptionListSearch(table)
+                    .PageAsync(new SubscriptionListFilter(), after: null, before: null, 10)).Phase);
     }
 
     [Theory]
@@ -151,7 +155,13 @@ public sealed class LostRecordsTests
         await using var connection = database.Connect();
         foreach (var (id, number) in new[] { ("a", 1), ("a", 7), ("A", 2), ("b", 1), ("1200", 3) })
         {
-            await connection.InsertAsync(new JournalRecord { PersistenceId = id, SequenceNumber = number, Writer = id == "A" ? null : $"w{number}", Created = 10 * number });
+            await connection.InsertAsync(new JournalRecord
+            {
+                PersistenceId = id,
+                SequenceNumber = number,
+                Writer = id == "A" ? null : $"w{number}",
+                Created = 10 * number
+            });
         }
 
         var last = new LastRecords(database);

@@ -69,7 +69,8 @@ public sealed class CertificateSettingsTests
             return output + error;
         }
 
-        async Task<HttpStatusCode> PutAsync(object settings) => (await node.CallAsync(HttpMethod.Put, "/v1/subscriptions/a", JsonSerializer.Serialize(settings))).Status;
+        async Task<HttpStatusCode> PutAsync(object settings) =>
+            (await node.CallAsync(HttpMethod.Put, "/v1/subscriptions/a", JsonSerializer.Serialize(settings))).Status;
 
         async Task<string> ImportAsync(JsonElement page)
         {

@@ -17,7 +17,12 @@ public sealed class DatabaseFaultTests
         await node.CreateAsync("customer-1", "https://example.com/hook");
         await ExecuteAsync(node, $"ALTER TABLE {SubscriptionListTable.Name} RENAME TO away");
         await ExecuteAsync(node, "ALTER TABLE journal RENAME TO journal_away");
-        foreach (var path in new[] { "/v1/subscriptions", "/v1/subscriptions/customer-1/events?state=delivered", "/v1/subscriptions/customer-1/events/event-1" })
+        foreach (var path in new[]
+        {
+            "/v1/subscriptions",
+            "/v1/subscriptions/customer-1/events?state=delivered",
+            "/v1/subscriptions/customer-1/events/event-1"
+        })
         {
             using var answer = await node.Http.GetAsync(new Uri(path, UriKind.Relative));
             Assert.Equal((path, HttpStatusCode.ServiceUnavailable), (path, answer.StatusCode));

@@ -110,7 +110,8 @@ public sealed class DeliveryOptionTests
         var limiter = node.Services.GetRequiredService<DeliveryLimiter>();
         await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/resume");
         await Eventually.TrueAsync(
-            () => (limiter.InFlight, limiter.Waiting) == (2, Events - 2), $"two are in flight and the others wait; {limiter.InFlight} and {limiter.Waiting} are");
+            () => (limiter.InFlight, limiter.Waiting) == (2, Events - 2),
+            $"two are in flight and the others wait; {limiter.InFlight} and {limiter.Waiting} are");
         released.Set();
         await endpoint.CountAsync(Events);
     }

@@ -54,9 +54,17 @@ public sealed class FilterApiTests(SharedNode shared)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         const string path = "/v1/subscriptions/filter-2";
-        await PutAsync(_node, path, new { callback_url = endpoint.Url, filter = "score_percent < `80`", transformation = "user.ext_uid || score_percent != `5` && @ || null" });
+        await PutAsync(_node, path, new
+        {
+            callback_url = endpoint.Url,
+            filter = "score_percent < `80`",
+            transformation = "user.ext_uid || score_percent != `5` && @ || null"
+        });
         await SendAsync(_node, path, ("parked", 5), ("low", 10), ("good", 85), ("best", 100));
-        await _node.AwaitAsync("filter-2", v => v.GetProperty("delivered").GetInt64() == 1 && v.GetProperty("parked").GetInt32() == 1, "one is delivered and one parked");
+        await _node.AwaitAsync(
+            "filter-2",
+            v => v.GetProperty("delivered").GetInt64() == 1 && v.GetProperty("parked").GetInt32() == 1,
+            "one is delivered and one parked");
         Assert.Equal((2, 2), await ReplayAsync(onlyFiltered: false, isDryRun: true));
         await PutAsync(_node, path, new { filter = "score_percent >= `10` && score_percent < `100`" });
         Assert.Equal((2, 2), await ReplayAsync(onlyFiltered: false, isDryRun: true));
@@ -153,19 +161,29 @@ public sealed class FilterApiTests(SharedNode shared)
         }
     }
 
-    private static Task<JsonElement> PutAsync(ApiNode node, string path, object settings) => node.OkAsync(HttpMethod.Put, path, JsonSerializer.Serialize(settings));
+    private static Task<JsonElement> PutAsync(ApiNode node, string path, object settings) =>
+        node.OkAsync(HttpMethod.Put, path, JsonSerializer.Serialize(settings));
 
     private static async Task SendAsync(ApiNode node, string path, params (string Id, int? Score)[] events)
     {
         foreach (var (id, score) in events)
         {
-            var payload = new { user = new { id, name = "Learner", email = $"{id}@{Path.GetFileName(path)}.example" }, lesson = new { id = "1", title = "T" }, score_percent = score, completed_at = "2026-01-02T03:04:05Z" };
+            var payload = new
+            {
+                user = new { id, name = "Learner", email = $"{id}@{Path.GetFileName(path)}.example" },
+                lesson = new { id = "1", title = "T" },
+                score_percent = score,
+                completed_at = "2026-01-02T03:04:05Z"
+            };
             await node.OkAsync(HttpMethod.Post, $"{path}/events", JsonSerializer.Serialize(payload), id);
         }
     }
 
     private static async Task<List<string>> ListAsync(ApiNode node, string path, string query) =>
-        [.. (await node.GetAsync($"{path}/events?{query}")).GetProperty("events").EnumerateArray().Select(e => $"{e.GetProperty("event_id")} {e.GetProperty("state")}").Order(StringComparer.Ordinal)];
+    [
+        .. (await node.GetAsync($"{path}/events?{query}")).GetProperty("events").EnumerateArray()
+            .Select(e => $"{e.GetProperty("event_id")} {e.GetProperty("state")}").Order(StringComparer.Ordinal)
+    ];
 
     private static async Task<List<string>> StatementAsync(ApiNode node, string path) =>
     [

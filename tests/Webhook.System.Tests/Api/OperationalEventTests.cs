@@ -58,14 +58,21 @@ public sealed class OperationalEventTests : IAsyncLifetime
         Assert.Equal(("application/json", "127.0.0.1"), (first.Headers["Content-Type"], Body(first).GetProperty("data").GetProperty("host").GetString()));
         Assert.DoesNotContain("hook", Encoding.UTF8.GetString(first.Body), StringComparison.Ordinal);
         Assert.Equal(
-            WebhookSignature.Sign([new Secret(Secret)], first.WebhookId, long.Parse(first.Headers["webhook-timestamp"], System.Globalization.CultureInfo.InvariantCulture), first.Body),
+            WebhookSignature.Sign(
+                [new Secret(Secret)],
+                first.WebhookId,
+                long.Parse(first.Headers["webhook-timestamp"], System.Globalization.CultureInfo.InvariantCulture),
+                first.Body),
             first.Headers["webhook-signature"]);
         await _node.AwaitAsync("_operations", view => view.GetProperty("delivered").GetInt32() == 4, "all are delivered");
 
         _customers.Answer = _ => 500;
         await SuspendAsync("shop-2", "event-1");
         await _operators.CountAsync(5);
-        Assert.Equal(("shop-2", 1), (Data(_operators.All[4]).GetProperty("subscription").GetString(), Data(_operators.All[4]).GetProperty("suspensions").GetInt32()));
+        Assert.Equal(
+            ("shop-2", 1),
+            (Data(_operators.All[4]).GetProperty("subscription").GetString(),
+                Data(_operators.All[4]).GetProperty("suspensions").GetInt32()));
     }
 
     [Fact]
@@ -85,7 +92,10 @@ public sealed class OperationalEventTests : IAsyncLifetime
         await _node.AwaitAsync("_operations", view => view.GetProperty("undelivered").GetInt32() == 1, "the notification is held");
         _operators.Answer = _ => 400;
         await _node.OkAsync(HttpMethod.Post, $"{Operations}/resume");
-        await _node.AwaitAsync("_operations", view => view.GetProperty("phase").GetString() == "Suspended", "the notification is refused, and there is no other to try");
+        await _node.AwaitAsync(
+            "_operations",
+            view => view.GetProperty("phase").GetString() == "Suspended",
+            "the notification is refused, and there is no other to try");
         _operators.Answer = _ => 200;
         await _node.OkAsync(HttpMethod.Post, $"{Operations}/replay", """{"all":true}""");
         await _node.AwaitAsync("_operations", view => view.GetProperty("delivered").GetInt32() == 1, "the notification is delivered");

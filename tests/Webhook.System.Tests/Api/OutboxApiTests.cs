@@ -75,7 +75,9 @@ public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
         Assert.Equal(
             ["behind", "resending", "incomplete", "current"],
             JsonSerializer.Deserialize<JsonElement>(json.Output).GetProperty("outboxes").EnumerateArray().Select(o => o.GetProperty("status").GetString()));
-        Assert.Matches(@"b-resending\s+resending\s+7\s+2026-03-01", (await CommandRunner.RunAsync("outbox", "list", "--url", $"{node.Http.BaseAddress}")).Output);
+        Assert.Matches(
+            @"b-resending\s+resending\s+7\s+2026-03-01",
+            (await CommandRunner.RunAsync("outbox", "list", "--url", $"{node.Http.BaseAddress}")).Output);
     }
 
     [Fact]

@@ -13,7 +13,8 @@ namespace Webhook.Tests.Api;
 public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Put = "PUT /v1/subscriptions/raw-1 HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";
-    private const string Post = "POST /v1/subscriptions/raw-1/events HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nIdempotency-Key: event-1\r\n";
+    private const string Post =
+        "POST /v1/subscriptions/raw-1/events HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nIdempotency-Key: event-1\r\n";
 
     private readonly ApiNode _node = shared.Node;
 
@@ -72,13 +73,22 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
         Assert.Equal(414, await StatusOfRawAsync($"GET /v1/subscriptions?after={many} HTTP/1.1\r\nHost: localhost\r\n\r\n"));
         Assert.Equal(431, await StatusOfRawAsync($"GET /v1/subscriptions HTTP/1.1\r\nHost: localhost\r\nX-Long: {many}\r\n\r\n"));
         var longId = new string('x', 5_000);
-        Assert.Equal(422, await StatusOfRawAsync($"PUT /v1/subscriptions/{longId} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{{}}"));
+        Assert.Equal(
+            422,
+            await StatusOfRawAsync(
+                $"PUT /v1/subscriptions/{longId} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{{}}"));
     }
 
     [Fact]
     public async Task Wrong_content_type_error_names_the_expected_type()
     {
-        foreach (var (method, path) in new[] { ("PUT", "/v1/subscriptions/x"), ("POST", "/v1/subscriptions/x/events"), ("POST", "/v1/subscriptions/x/replay"), ("POST", "/v1/cluster/leave") })
+        foreach (var (method, path) in new[]
+        {
+            ("PUT", "/v1/subscriptions/x"),
+            ("POST", "/v1/subscriptions/x/events"),
+            ("POST", "/v1/subscriptions/x/replay"),
+            ("POST", "/v1/cluster/leave")
+        })
         {
             foreach (var type in new[] { "text/plain", "application/x-www-form-urlencoded" })
             {
@@ -117,7 +127,8 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
         await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/type-1/pause");
         await _node.SendAsync("type-1", "event-1");
         await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/type-1");
-        var description = (await _node.GetAsync("/openapi/v1.json")).GetProperty("components").GetProperty("schemas").GetProperty("ProblemDetails").GetProperty("properties");
+        var description = (await _node.GetAsync("/openapi/v1.json")).GetProperty("components").GetProperty("schemas")
+            .GetProperty("ProblemDetails").GetProperty("properties");
         Assert.All(["field", "code", "header", "rejection"], name => Assert.True(description.TryGetProperty(name, out _)));
         var published = description.GetProperty("type").GetProperty("description").GetString();
         var manual = Repository.Read("docs", "api.md");

@@ -27,11 +27,19 @@ public sealed class DependencyTests
     ];
 
     private static readonly Lazy<ArchUnitNET.Domain.Architecture> Code =
-        new(() => new ArchLoader().LoadAssemblies(typeof(Node).Assembly, typeof(SubscriptionState).Assembly, typeof(LessonOutbox).Assembly, typeof(WebhookHttpClient).Assembly).Build());
+        new(() => new ArchLoader()
+            .LoadAssemblies(
+                typeof(Node).Assembly,
+                typeof(SubscriptionState).Assembly,
+                typeof(LessonOutbox).Assembly,
+                typeof(WebhookHttpClient).Assembly)
+            .Build());
 
     [Fact]
     public void Folders_use_only_those_below_them() => Assert.Empty(Uses(Product)
-        .Where(use => use.Target.StartsWith(Product, StringComparison.Ordinal) && FolderOf(use.User) != FolderOf(use.Target) && LayerOf(use.Target) <= LayerOf(use.User))
+        .Where(use => use.Target.StartsWith(Product, StringComparison.Ordinal)
+            && FolderOf(use.User) != FolderOf(use.Target)
+            && LayerOf(use.Target) <= LayerOf(use.User))
         .Select(use => $"{use.User} uses {use.Target}"));
 
     [Fact]
@@ -50,12 +58,18 @@ public sealed class DependencyTests
 
     [Fact]
     public void The_outbox_uses_the_sender_and_nothing_of_the_cluster_nor_of_a_database() => Assert.All(Uses("Webhook.Outbox."), use =>
-        Assert.Contains(new[] { "Webhook.Outbox.", "Webhook.Messages.", "System.", "Microsoft.Extensions." }, part => use.Target.StartsWith(part, StringComparison.Ordinal)));
+        Assert.Contains(
+            new[] { "Webhook.Outbox.", "Webhook.Messages.", "System.", "Microsoft.Extensions." },
+            part => use.Target.StartsWith(part, StringComparison.Ordinal)));
 
     [Fact]
     public void Every_folder_has_its_place() => Assert.Equal(
         Layers.SelectMany(layer => layer).Order(StringComparer.Ordinal),
-        Code.Value.Types.Select(type => type.FullName).Where(name => name.StartsWith(Product, StringComparison.Ordinal)).Select(FolderOf).Distinct().Order(StringComparer.Ordinal));
+        Code.Value.Types.Select(type => type.FullName)
+            .Where(name => name.StartsWith(Product, StringComparison.Ordinal))
+            .Select(FolderOf)
+            .Distinct()
+            .Order(StringComparer.Ordinal));
 
     private static IEnumerable<(string User, string Target)> Uses(string prefix) => Code.Value.Types
         .Where(type => type.FullName.StartsWith(prefix, StringComparison.Ordinal))

@@ -16,7 +16,8 @@ public sealed class DashboardCluster : IAsyncLifetime
 
     private static readonly string[] Settings =
     [
-        "--Webhook:Delivery:Interval=00:00:02", "--Webhook:ApiKeys:1:Name=help-desk", $"--Webhook:ApiKeys:1:Key={SupportKey}", "--Webhook:ApiKeys:1:Role=support",
+        "--Webhook:Delivery:Interval=00:00:02", "--Webhook:ApiKeys:1:Name=help-desk", $"--Webhook:ApiKeys:1:Key={SupportKey}",
+        "--Webhook:ApiKeys:1:Role=support",
         "--Webhook:ApiKeys:2:Name=first-line", $"--Webhook:ApiKeys:2:Key={HelpdeskKey}", "--Webhook:ApiKeys:2:Role=helpdesk",
         // A hanging request must outlast the test that looks at it.
         "--Webhook:Delivery:Timeout=00:01:00",

@@ -20,7 +20,8 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Assert.ThrowsAsync<HttpRequestException>(() => Customers.SendAsync("learners-1", "lesson-4", ines with { Id = "" }));
         await Customers.UntilAsync("learners-1", view => view.GetProperty("parked").GetInt32() == 1, "one is parked");
         await Eventually.TrueAsync(
-            async () => (await Cluster.Nodes[0].Api.GetFromJsonAsync<JsonElement>("/v1/subscriptions/learners-1/rejections")).GetProperty("rejections").GetArrayLength() == 1,
+            async () => (await Cluster.Nodes[0].Api.GetFromJsonAsync<JsonElement>("/v1/subscriptions/learners-1/rejections"))
+                .GetProperty("rejections").GetArrayLength() == 1,
             "the rejection is stored");
         await Window.SignInAsync(DashboardCluster.SupportKey);
         await Window.GoAsync("/learners");

@@ -162,7 +162,9 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Customers.CreateAsync("unmoved-1", Endpoint.UrlOf("well"));
         await Customers.ChangedAsync("unmoved-1", "create", "harness");
         var changes = (await Cluster.Nodes[0].Api.GetFromJsonAsync<JsonElement>("/v1/audit")).GetProperty("changes").EnumerateArray();
-        Assert.DoesNotContain(changes.TakeWhile(c => c.GetProperty("at").GetDateTimeOffset() >= begin), c => c.GetProperty("change").GetString() is "leave" or "down");
+        Assert.DoesNotContain(
+            changes.TakeWhile(c => c.GetProperty("at").GetDateTimeOffset() >= begin),
+            c => c.GetProperty("change").GetString() is "leave" or "down");
         Window.AssertQuiet();
     }
 

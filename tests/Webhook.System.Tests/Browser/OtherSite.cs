@@ -20,7 +20,8 @@ internal sealed class OtherSite : LoopbackServer
     public static Task<OtherSite> LinkingToAsync(string address) => StartAsync($"<a href=\"{WebUtility.HtmlEncode(address)}\">look at this</a>");
 
     /// <summary>Starts a site whose button posts a form to <paramref name="address"/>.</summary>
-    public static Task<OtherSite> PostingToAsync(string address) => StartAsync($"<form method=post action=\"{WebUtility.HtmlEncode(address)}\"><button>look at this</button></form>");
+    public static Task<OtherSite> PostingToAsync(string address) =>
+        StartAsync($"<form method=post action=\"{WebUtility.HtmlEncode(address)}\"><button>look at this</button></form>");
 
     private static Task<OtherSite> StartAsync(string html) => StartAsync(new OtherSite(html));
 }

@@ -10,7 +10,9 @@ public sealed class StatusPagesTests(DashboardCluster cluster, Chromium chromium
     [Fact]
     public async Task The_list_has_one_line_per_subscription_and_sorts_by_its_columns()
     {
-        await Customers.CreateAsync("sorted-a-northwind-traders-international-emea", "https://prod-27.westeurope.logic.integration.northwind-traders.example/hook");
+        await Customers.CreateAsync(
+            "sorted-a-northwind-traders-international-emea",
+            "https://prod-27.westeurope.logic.integration.northwind-traders.example/hook");
         await Customers.CreateAsync("sorted-b", Endpoint.UrlOf("well"), events: 1);
         await Window.SignInAsync(DashboardCluster.Key);
         await Window.GoAsync("/subscriptions?search=sorted-&sort=nonsense&skip=many");

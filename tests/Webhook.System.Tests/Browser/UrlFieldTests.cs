@@ -76,7 +76,9 @@ public sealed class UrlFieldTests(DashboardCluster cluster, Chromium chromium) :
         await Window.Labelled("End date").FillAsync("2022-03-04");
         await Search.FillAsync("a+b & #1");
         await Window.SaysAsync("in this date range matches “a+b & #1”");
-        Assert.Equal(["from=2021-02-02", "search=a%2Bb+%26+%231", "to=2022-03-04"], new Uri(Window.Page.Url).Query[1..].Split('&').Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["from=2021-02-02", "search=a%2Bb+%26+%231", "to=2022-03-04"],
+            new Uri(Window.Page.Url).Query[1..].Split('&').Order(StringComparer.Ordinal));
         await Expect(Window.Labelled("Start date")).ToHaveValueAsync("2021-02-02");
     }
 

@@ -9,7 +9,11 @@ public sealed class BehaviourTests
     public void There_are_busy_subscriptions_of_every_behaviour_except_the_untouched_and_direct()
     {
         var subscriptions = Behaviours.BusySubscriptions(3);
-        Assert.All(Enum.GetValues<Behaviour>(), b => Assert.Equal(Behaviours.Untouched.Concat(Behaviours.Direct).Contains(b) ? 0 : 3, subscriptions.Count(s => Behaviours.From(s) == b)));
+        Assert.All(
+            Enum.GetValues<Behaviour>(),
+            b => Assert.Equal(
+                Behaviours.Untouched.Concat(Behaviours.Direct).Contains(b) ? 0 : 3,
+                subscriptions.Count(s => Behaviours.From(s) == b)));
         Assert.Equal(subscriptions.Count, subscriptions.Distinct().Count());
     }
 
@@ -46,7 +50,12 @@ public sealed class BehaviourTests
     [Fact]
     public void A_ledger_line_round_trips_and_a_truncated_line_is_skipped()
     {
-        var entry = new LedgerEntry(new DateTimeOffset(2026, 1, 2, 3, 4, 5, 6, TimeSpan.Zero), "healthy-0", LedgerEntry.IdOf(12), "Accepted", TimeSpan.FromMilliseconds(7));
+        var entry = new LedgerEntry(
+            new DateTimeOffset(2026, 1, 2, 3, 4, 5, 6, TimeSpan.Zero),
+            "healthy-0",
+            LedgerEntry.IdOf(12),
+            "Accepted",
+            TimeSpan.FromMilliseconds(7));
         Assert.Equal(entry, LedgerEntry.Parse(entry.ToLine()));
         Assert.Equal(12, LedgerEntry.NumberOf(entry.EventId));
         Assert.Null(LedgerEntry.Parse("2026-01-02T03:04:05.0060000+00:00\thealthy-0\teve"));

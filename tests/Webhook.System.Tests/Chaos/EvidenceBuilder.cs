@@ -47,7 +47,9 @@ internal sealed class EvidenceBuilder
 
     public EvidenceBuilder Arrives(double second, string subscription, int number, int status = 200, double took = 0, string? corruption = null)
     {
-        _arrivals.Add(new Arrival(At(second), At(Math.Floor(second)), subscription, LedgerEntry.IdOf(number), status, TimeSpan.FromSeconds(took), Host, corruption));
+        _arrivals.Add(new Arrival(
+            At(second), At(Math.Floor(second)), subscription, LedgerEntry.IdOf(number), status, TimeSpan.FromSeconds(took), Host,
+            corruption));
         return this;
     }
 
@@ -66,7 +68,8 @@ internal sealed class EvidenceBuilder
     }
 
     public EvidenceBuilder Fault(
-        FaultKind kind, double began, double ended, double? healed, string[] subscriptions, string? violation = null, int newerSnapshots = 0, long? lostRecords = null)
+        FaultKind kind, double began, double ended, double? healed, string[] subscriptions, string? violation = null,
+        int newerSnapshots = 0, long? lostRecords = null)
     {
         _faults.Add(new FaultRecord(kind, $"{kind}", At(began), At(ended), healed is { } h ? At(h) : null, subscriptions.ToHashSet())
         {

@@ -12,7 +12,8 @@ public sealed class FaultFindingTests
     [Fact]
     public void A_duplicate_is_explained_by_the_fault_near_the_delivery_that_could_not_be_recorded()
     {
-        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(9.9, Healthy, 0).Arrives(35, Healthy, 0).Fault(FaultKind.Kill, 10, 11, healed: 40, [Healthy]);
+        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(9.9, Healthy, 0).Arrives(35, Healthy, 0)
+            .Fault(FaultKind.Kill, 10, 11, healed: 40, [Healthy]);
         Assert.Equal(0, Assert.Single(run.Findings.Duplicates).Fault);
         Assert.Equal((1, 1), (run.Findings.Faults[0].Duplicates, run.Findings.Faults[0].InFlight));
         Assert.Empty(run.Failures());
@@ -24,7 +25,8 @@ public sealed class FaultFindingTests
     [InlineData(9.9, Slow)]
     public void A_duplicate_far_from_a_fault_or_of_another_node_is_not_explained(double first, string affected)
     {
-        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(first, Healthy, 0).Arrives(35, Healthy, 0).Fault(FaultKind.Kill, 10, 11, healed: 40, [affected]);
+        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(first, Healthy, 0).Arrives(35, Healthy, 0)
+            .Fault(FaultKind.Kill, 10, 11, healed: 40, [affected]);
         Assert.Null(Assert.Single(run.Findings.Duplicates).Fault);
         Assert.Contains(run.Failures(), b => b.Contains("Unexplained duplicates (1): healthy-0/event-0", StringComparison.Ordinal));
     }

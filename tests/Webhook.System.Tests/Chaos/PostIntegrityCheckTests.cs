@@ -24,7 +24,10 @@ public sealed class PostIntegrityCheckTests
     public void Each_kind_of_corruption_is_detected()
     {
         Assert.Equal("wrong payload", Corruption(LessonPayload.Render(PostIntegrityCheck.CreateLesson(Id, "event-2", DateTimeOffset.UnixEpoch)).ToArray()));
-        Assert.Equal("wrong payload", Corruption(LessonPayload.Render(PostIntegrityCheck.CreateLesson("healthy-1", "event-1", DateTimeOffset.UnixEpoch)).ToArray()));
+        Assert.Equal(
+            "wrong payload",
+            Corruption(LessonPayload.Render(
+                PostIntegrityCheck.CreateLesson("healthy-1", "event-1", DateTimeOffset.UnixEpoch)).ToArray()));
         Assert.Equal("wrong payload", Corruption([]));
         Assert.Equal("wrong payload", Corruption(Body[..^1]));
         Assert.Equal("wrong Authorization", Corruption(Body, authorization: ""));

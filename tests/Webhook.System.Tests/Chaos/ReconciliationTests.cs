@@ -122,14 +122,20 @@ public sealed class ReconciliationTests
     [Fact]
     public void A_rejection_or_an_error_at_a_sender_fails_the_run()
     {
-        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(1, Healthy, 0).Receipt(Healthy, 1, "Rejected:NoSubscription").Receipt(Healthy, 2, "Error:TimeoutException");
+        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(1, Healthy, 0).Receipt(Healthy, 1, "Rejected:NoSubscription")
+            .Receipt(Healthy, 2, "Error:TimeoutException");
         Assert.Equal(["Error:TimeoutException", "Rejected:NoSubscription"], run.Findings.SenderFailures.Keys.Order());
         Assert.Single(run.Failures());
     }
 
     [Fact]
     public void A_second_writer_fails_the_run() =>
-        Assert.Contains("subscription-healthy-0", Assert.Single(new EvidenceBuilder().Receipt(Healthy, 0).Arrives(1, Healthy, 0).SecondWriter("subscription-healthy-0").Failures()), StringComparison.Ordinal);
+        Assert.Contains(
+            "subscription-healthy-0",
+            Assert.Single(
+                new EvidenceBuilder().Receipt(Healthy, 0).Arrives(1, Healthy, 0).SecondWriter("subscription-healthy-0")
+                    .Failures()),
+            StringComparison.Ordinal);
 
     [Fact]
     public void Nothing_accepted_proves_nothing() => Assert.Single(new EvidenceBuilder().Failures());

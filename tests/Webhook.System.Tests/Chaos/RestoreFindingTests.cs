@@ -11,7 +11,10 @@ public sealed class RestoreFindingTests
     [Fact]
     public void Event_that_an_empty_database_rejected_is_lost_unless_the_outbox_resends_it()
     {
-        var run = Restore(FaultKind.EmptyDatabaseAndRestore).Sent(30, 31, Healthy, 0, LedgerEntry.NoSubscription).Sent(60, 61, Healthy, 1).Arrives(62, Healthy, 1);
+        var run = Restore(FaultKind.EmptyDatabaseAndRestore)
+            .Sent(30, 31, Healthy, 0, LedgerEntry.NoSubscription)
+            .Sent(60, 61, Healthy, 1)
+            .Arrives(62, Healthy, 1);
         Assert.Equal([new EventKey(Healthy, "event-0")], run.Findings.Lost);
 
         run.Resent(65, Healthy, 0, "Accepted").Arrives(66, Healthy, 0);

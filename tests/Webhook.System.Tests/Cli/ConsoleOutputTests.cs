@@ -27,7 +27,10 @@ public sealed class ConsoleOutputTests
         }
 
         var listed = "";
-        await Eventually.TrueAsync(async () => (listed = await PrintAsync(node, "subscription list")).Contains("Waiting", StringComparison.Ordinal), "the list follows", seconds: 60);
+        await Eventually.TrueAsync(
+            async () => (listed = await PrintAsync(node, "subscription list")).Contains("Waiting", StringComparison.Ordinal),
+            "the list follows",
+            seconds: 60);
         Assert.Matches(@"customer-1\tfailing\t.*Z \(in \d+ (min|s)\)\tHTTP 500", listed);
     }
 
@@ -41,7 +44,11 @@ public sealed class ConsoleOutputTests
         await node.CreateAsync("customer-1", endpoint.Url);
         await node.SendAsync("customer-1", "event-1");
         // When a script runs the tests in the background, child processes inherit an ignored SIGINT.
-        string[] arguments = ["--default-signal=INT", "dotnet", typeof(Node).Assembly.Location, "subscription", "attempts", "customer-1", "--follow", "--url", url];
+        string[] arguments =
+        [
+            "--default-signal=INT", "dotnet", typeof(Node).Assembly.Location, "subscription", "attempts", "customer-1",
+            "--follow", "--url", url
+        ];
         using var command = Process.Start(new ProcessStartInfo("env", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         try

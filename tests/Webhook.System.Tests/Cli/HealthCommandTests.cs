@@ -25,7 +25,9 @@ public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNod
         var closed = $"http://127.0.0.1:{Ports.Free()}";
         Assert.Equal((0, "Healthy\n", ""), await RunAsync([], ("WEBHOOK_URL", NodeUrl)));
 
-        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Webhook__Http__Url"), NodeUrl.Replace("127.0.0.1", "0.0.0.0", StringComparison.Ordinal) + "\n");
+        await File.WriteAllTextAsync(
+            Path.Combine(_folder.Path, "Webhook__Http__Url"),
+            NodeUrl.Replace("127.0.0.1", "0.0.0.0", StringComparison.Ordinal) + "\n");
         Assert.Equal((0, "Healthy\n", ""), await RunAsync([], ("WEBHOOK_URL", closed), ("Webhook__SettingsPath", _folder.Path)));
 
         var (code, _, error) = await RunAsync(["--url", closed], ("Webhook__Http__Url", NodeUrl));
@@ -75,7 +77,10 @@ public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNod
             ],
         });
         await node.StartAsync(untilReady: false);
-        await Eventually.TrueAsync(() => node.Output.Contains("Node is ready", StringComparison.Ordinal), () => $"the node is ready; {node.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => node.Output.Contains("Node is ready", StringComparison.Ordinal),
+            () => $"the node is ready; {node.Output}",
+            seconds: 60);
         var process1 = int.Parse(await File.ReadAllTextAsync($"/proc/{node.ProcessId}/task/{node.ProcessId}/children"), CultureInfo.InvariantCulture);
 
         await Eventually.TrueAsync(

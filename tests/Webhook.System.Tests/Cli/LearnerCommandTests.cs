@@ -41,8 +41,12 @@ public sealed class LearnerCommandTests
         Assert.Matches("(?s)by learner id.*docs/troubleshooting.md", notes);
         Assert.DoesNotContain("never sent", notes, StringComparison.Ordinal);
         Assert.Contains($"# {notes.Split('"')[^2]}", Repository.Read("docs", "troubleshooting.md"), StringComparison.Ordinal);
-        Assert.Matches(@"customer-1\tevent-1\tundelivered(.*\n)+1 event would be erased\. Nothing was changed\.", (await RunAsync("learner", "erase", "--id", "1", "--dry-run")).Output);
-        Assert.Matches(@"customer-1\tevent-1\tundelivered(.*\n)+1 event was erased\.", (await RunAsync("learner", "erase", "--email", "sample@example.com")).Output);
+        Assert.Matches(
+            @"customer-1\tevent-1\tundelivered(.*\n)+1 event would be erased\. Nothing was changed\.",
+            (await RunAsync("learner", "erase", "--id", "1", "--dry-run")).Output);
+        Assert.Matches(
+            @"customer-1\tevent-1\tundelivered(.*\n)+1 event was erased\.",
+            (await RunAsync("learner", "erase", "--email", "sample@example.com")).Output);
         Assert.Equal(0, (await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("undelivered").GetInt32());
         await Eventually.TrueAsync(async () => (await node.GetAsync("/v1/audit")).GetProperty("changes").GetArrayLength() == 4, "all changes are written");
         var audit = (await RunAsync("audit", "list")).Output;
@@ -50,6 +54,7 @@ public sealed class LearnerCommandTests
         Assert.Matches("erase a learner\tcustomer-1\t.*\t#1\\r?\n", audit);
         Assert.DoesNotContain("sample@", audit, StringComparison.Ordinal);
 
-        Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) => CommandRunner.RunAsync([.. arguments, "--url", node.Http.BaseAddress!.ToString()]);
+        Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
+            CommandRunner.RunAsync([.. arguments, "--url", node.Http.BaseAddress!.ToString()]);
     }
 }

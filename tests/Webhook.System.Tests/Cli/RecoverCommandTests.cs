@@ -43,7 +43,8 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(HttpMethod.Post, "/v1/events"));
         Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(HttpMethod.Get, "/v1/outboxes/lessons/checkpoint"));
 
-        using var silent = new NodeProcess(setup with { RemotingPort = Ports.Free(), HttpPort = Ports.Free(), Settings = ["--Webhook:Delivery:Enabled=false"] });
+        using var silent = new NodeProcess(
+            setup with { RemotingPort = Ports.Free(), HttpPort = Ports.Free(), Settings = ["--Webhook:Delivery:Enabled=false"] });
         foreach (var other in new[] { node, silent })
         {
             await other.StartAsync(untilReady: false);
@@ -62,7 +63,10 @@ public sealed class RecoverCommandTests : IDisposable
 
         async Task<HttpStatusCode> StatusAsync(HttpMethod method, string path)
         {
-            using var request = new HttpRequestMessage(method, path) { Content = path.EndsWith("events", StringComparison.Ordinal) ? JsonContent.Create(new { }) : null };
+            using var request = new HttpRequestMessage(method, path)
+            {
+                Content = path.EndsWith("events", StringComparison.Ordinal) ? JsonContent.Create(new { }) : null
+            };
             using var response = await api.SendAsync(request);
             return response.StatusCode;
         }

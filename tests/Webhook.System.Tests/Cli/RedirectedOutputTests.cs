@@ -16,7 +16,9 @@ public sealed class RedirectedOutputTests(SharedNode shared) : IClassFixture<Sha
             await _node.SendAsync("piped-1", id);
         }
 
-        var (code, output, error) = await CommandRunner.RunAsync("event", "list", "--subscription", "piped-1", "--state", "undelivered", "--limit", "2", "--url", $"{_node.Http.BaseAddress}");
+        var (code, output, error) = await CommandRunner.RunAsync(
+            "event", "list", "--subscription", "piped-1", "--state", "undelivered", "--limit", "2",
+            "--url", $"{_node.Http.BaseAddress}");
 
         Assert.Equal(0, code);
         var rows = output.Split('\n')[..^1].Select(line => line.Split('\t')).ToList();
@@ -29,8 +31,10 @@ public sealed class RedirectedOutputTests(SharedNode shared) : IClassFixture<Sha
     [Fact]
     public async Task Each_invalid_field_gets_its_own_line()
     {
-        const string payload = """{"user":{"name":"Ann","First Name":"Ann"},"lesson":{"id":"1","title":"A","retake_score":120},"Final Grade":1,"completed_at":"soon"}""";
-        var (code, _, error) = await CommandRunner.RunWithInputAsync(payload, "event", "send", "-", "--subscription", "piped-2", "--url", $"{_node.Http.BaseAddress}");
+        const string payload =
+            """{"user":{"name":"Ann","First Name":"Ann"},"lesson":{"id":"1","title":"A","retake_score":120},"Final Grade":1,"completed_at":"soon"}""";
+        var (code, _, error) = await CommandRunner.RunWithInputAsync(
+            payload, "event", "send", "-", "--subscription", "piped-2", "--url", $"{_node.Http.BaseAddress}");
 
         Assert.Equal(1, code);
         var lines = error.TrimEnd().Split('\n');

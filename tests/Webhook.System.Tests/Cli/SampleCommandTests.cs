@@ -51,7 +51,9 @@ public sealed class SampleCommandTests
     [Theory]
     [InlineData("--contact-point: ContactPoints contains the invalid address 'nonsense'", "sample", "sender", "--contact-point", "nonsense")]
     [InlineData("--host-name: HostName is 127.0.0.1", "sample", "sender", "--contact-point", "198.51.100.7:4053")]
-    [InlineData("--public-host-name: PublicHostName is localhost", "sample", "sender", "--contact-point", "198.51.100.7:4053", "--public-host-name", "localhost")]
+    [InlineData(
+        "--public-host-name: PublicHostName is localhost", "sample", "sender", "--contact-point", "198.51.100.7:4053",
+        "--public-host-name", "localhost")]
     [InlineData("--every must be positive", "sample", "sender", "--contact-point", "a:1", "--every", "00:00:00")]
     [InlineData("--count is negative", "sample", "sender", "--contact-point", "a:1", "--count", "-1")]
     [InlineData("--fail-every is negative", "sample", "endpoint", "--fail-every", "-1")]
@@ -85,7 +87,11 @@ public sealed class SampleCommandTests
     {
         await using var node = await GatewayNode.StartAsync(sent => new Accepted(sent.SubscriptionId, sent.EventId));
         var options = new LessonEventSenderOptions { ContactPoints = [$"127.0.0.1:{node.Port}"] };
-        Assert.Equal(0, await SampleSender.RunAsync(options, outboxFile: null, "sample-1", TimeSpan.FromHours(1), count: 1, CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.Equal(
+            0,
+            await SampleSender
+                .RunAsync(options, outboxFile: null, "sample-1", TimeSpan.FromHours(1), count: 1, CancellationToken.None)
+                .WaitAsync(TimeSpan.FromMinutes(1)));
     }
 
     private static async Task<string> LineAsync(Process process) =>

@@ -16,7 +16,10 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId == "event-2" ? 200 : 422);
         await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Retries=0");
-        Assert.Contains("callback_url", await OkAsync(node, "subscription", "set", "customer-1", "--callback-url", endpoint.Url, "--max-in-flight", "1"), StringComparison.Ordinal);
+        Assert.Contains(
+            "callback_url",
+            await OkAsync(node, "subscription", "set", "customer-1", "--callback-url", endpoint.Url, "--max-in-flight", "1"),
+            StringComparison.Ordinal);
         var file = Path.Combine(_folder.Path, "event.json");
         await File.WriteAllBytesAsync(file, LessonPayload.Render(Lessons.Sample("customer-1", "event-1")));
         Assert.Matches(@"receipt +accepted", await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-1"));
@@ -27,7 +30,11 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
         await node.AwaitAsync("customer-1", view => view.GetProperty("parked").GetInt32() == 1, "the refused event is parked");
 
         var shown = "";
-        await Eventually.TrueAsync(async () => (shown = await OkAsync(node, "subscription", "show", "customer-1")).Contains("Refused", StringComparison.Ordinal), "the refusal is shown", seconds: 60);
+        await Eventually.TrueAsync(
+            async () => (shown = await OkAsync(node, "subscription", "show", "customer-1"))
+                .Contains("Refused", StringComparison.Ordinal),
+            "the refusal is shown",
+            seconds: 60);
         Assert.Matches(@"event-1\tRefused\t422", shown);
         var (code, output, _) = await RunAsync(node, "subscription", "test", "customer-1");
         Assert.Equal(1, code);
@@ -35,17 +42,28 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
 
         Assert.Matches(@"\n> webhook-test: true\r?\n(.*\n)*< HTTP/1.1 422 ", output);
 
-        Assert.Matches(@"event-1\tparked\tSample Sampleson\tsample@example.com\tA Sample Lesson\t1\t", await OkAsync(node, "event", "list", "--subscription", "customer-1", "--search", "SAMPLE@", "--state", "parked"));
-        Assert.Contains($"curl -X POST -i -g --path-as-is '{endpoint.Url}' ", await OkAsync(node, "event", "show", "event-1", "--subscription", "customer-1"), StringComparison.Ordinal);
+        Assert.Matches(
+            @"event-1\tparked\tSample Sampleson\tsample@example.com\tA Sample Lesson\t1\t",
+            await OkAsync(node, "event", "list", "--subscription", "customer-1", "--search", "SAMPLE@", "--state", "parked"));
+        Assert.Contains(
+            $"curl -X POST -i -g --path-as-is '{endpoint.Url}' ",
+            await OkAsync(node, "event", "show", "event-1", "--subscription", "customer-1"),
+            StringComparison.Ordinal);
 
         endpoint.Answer = _ => 200;
         Assert.Matches(@"outcome +Delivered", await OkAsync(node, "subscription", "test", "customer-1"));
         Assert.Matches(@"phase +Paused", await OkAsync(node, "subscription", "pause", "customer-1"));
         var listed = "";
         // The subscription list is eventually consistent.
-        await Eventually.TrueAsync(async () => (listed = await OkAsync(node, "subscription", "list", "--phase", "Paused")).Contains("customer-1", StringComparison.Ordinal), "the list shows it as paused", seconds: 60);
+        await Eventually.TrueAsync(
+            async () => (listed = await OkAsync(node, "subscription", "list", "--phase", "Paused"))
+                .Contains("customer-1", StringComparison.Ordinal),
+            "the list shows it as paused",
+            seconds: 60);
         Assert.Matches(@"customer-1\t[a-z, ]+\t127\.0\.0\.1.*\tPaused", listed);
-        Assert.Matches(@"link  http://127\.0\.0\.1:\d+/link#[\w-]+\s+valid_until  \d", await OkAsync(node, "subscription", "link", "customer-1", "--valid-for", "01:00:00"));
+        Assert.Matches(
+            @"link  http://127\.0\.0\.1:\d+/link#[\w-]+\s+valid_until  \d",
+            await OkAsync(node, "subscription", "link", "customer-1", "--valid-for", "01:00:00"));
         Assert.Contains("customer-1 were revoked", await OkAsync(node, "subscription", "unlink", "customer-1"), StringComparison.Ordinal);
         await OkAsync(node, "subscription", "resume", "customer-1");
         await OkAsync(node, "subscription", "replay", "customer-1", "--event", "event-1");
@@ -58,7 +76,10 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
     {
         var node = shared.Node;
         string[] set = ["subscription", "set", "no-input", "--url", node.Http.BaseAddress!.ToString()];
-        Assert.Equal(0, (await CommandRunner.RunWithInputAsync("Bearer a\n", [.. set, "--callback-url", "https://example.com/hook", "--authorization", "-"])).Code);
+        Assert.Equal(
+            0,
+            (await CommandRunner.RunWithInputAsync(
+                "Bearer a\n", [.. set, "--callback-url", "https://example.com/hook", "--authorization", "-"])).Code);
         foreach (var input in new[] { "", "\n", "\uFEFF\r\n" })
         {
             var (code, _, error) = await CommandRunner.RunWithInputAsync(input, [.. set, "--authorization", "-"]);
@@ -109,7 +130,9 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
                 node, "subscription", "set", "cli-shaped", "--header", "X-Other:", "--contact-email", "webhooks@example.com"));
         await OkAsync(node, "subscription", "test", "cli-shaped");
         var post = Assert.Single(endpoint.All);
-        Assert.Equal(("hush-1", "5", """{"name":"Sample Sampleson","id":"1"}"""), (post.Headers["X-Api-Key"], post.Headers["X-Tenant"], System.Text.Encoding.UTF8.GetString(post.Body)));
+        Assert.Equal(
+            ("hush-1", "5", """{"name":"Sample Sampleson","id":"1"}"""),
+            (post.Headers["X-Api-Key"], post.Headers["X-Tenant"], System.Text.Encoding.UTF8.GetString(post.Body)));
 
         Assert.Matches(
             "\"id\": \"1\"", await OkAsync(node, "subscription", "preview", "cli-shaped", "--transformation", "{id: user.id}"));

@@ -68,11 +68,14 @@ public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<Shar
     {
         var database = Open(shared);
         await using var connection = database.Connect();
-        await connection.ExecuteAsync("CREATE TABLE webhook_members (address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL)", CancellationToken.None);
+        await connection.ExecuteAsync(
+            "CREATE TABLE webhook_members (address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL)",
+            CancellationToken.None);
         while (!until.IsCancellationRequested)
         {
             await connection.ExecuteAsync(
-                $"INSERT INTO webhook_members (address, seen_at) VALUES ('{address}', extract(epoch from now()) * 1000) ON CONFLICT (address) DO UPDATE SET seen_at = excluded.seen_at", CancellationToken.None);
+                $"INSERT INTO webhook_members (address, seen_at) VALUES ('{address}', extract(epoch from now()) * 1000) ON CONFLICT (address) DO UPDATE SET seen_at = excluded.seen_at",
+                CancellationToken.None);
             written.TrySetResult();
             await Task.Delay(TimeSpan.FromSeconds(1), until).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

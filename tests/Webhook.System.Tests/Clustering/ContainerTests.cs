@@ -12,7 +12,12 @@ public sealed class ContainerTests(SharedPostgres postgres) : IClassFixture<Shar
     [Fact]
     public async Task Process_1_exits_after_a_long_pause_and_shuts_down_gracefully_on_SIGTERM()
     {
-        using var node = new NodeProcess(new NodeSetup { Launcher = Container, Database = await postgres.NewDatabaseAsync(), Settings = ["--Webhook:Cluster:Discovery=Database"] });
+        using var node = new NodeProcess(new NodeSetup
+        {
+            Launcher = Container,
+            Database = await postgres.NewDatabaseAsync(),
+            Settings = ["--Webhook:Cluster:Discovery=Database"]
+        });
         await node.StartAsync();
         using (var process = await FindProcess1Async(node))
         {

@@ -39,7 +39,10 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
             Settings = ["--Webhook:Remoting:HostName=0.0.0.0", "--Webhook:Remoting:PublicNetwork=10.2.0.0/16"],
         });
         await node.StartAsync(untilReady: false);
-        await Eventually.TrueAsync(() => node.Output.Contains("Node is ready", StringComparison.Ordinal), () => $"the node is ready; {node.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => node.Output.Contains("Node is ready", StringComparison.Ordinal),
+            () => $"the node is ready; {node.Output}",
+            seconds: 60);
         Assert.Contains($"Joining akka.tcp://webhook@10.2.0.7:{node.Setup.RemotingPort}", node.Output, StringComparison.Ordinal);
     }
 
@@ -55,7 +58,10 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
         };
         using NodeProcess first = new(setup), second = new(setup);
         await first.StartAsync(untilReady: false);
-        await Eventually.TrueAsync(() => first.Output.Contains("Node is ready", StringComparison.Ordinal), () => $"the first node is ready; {first.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => first.Output.Contains("Node is ready", StringComparison.Ordinal),
+            () => $"the first node is ready; {first.Output}",
+            seconds: 60);
 
         await second.StartAsync(untilReady: false);
         Assert.Equal(1, await second.ExitedAsync(TimeSpan.FromMinutes(4)));
@@ -71,7 +77,8 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
         var resolver = node.System.Settings.Config.GetConfig("akka.cluster.split-brain-resolver");
         Assert.Equal(
             ("keep-majority", 27, 67.5),
-            (resolver.GetString("active-strategy"), resolver.GetTimeSpan("stable-after").TotalSeconds, resolver.GetTimeSpan("down-all-when-unstable").TotalSeconds));
+            (resolver.GetString("active-strategy"), resolver.GetTimeSpan("stable-after").TotalSeconds,
+                resolver.GetTimeSpan("down-all-when-unstable").TotalSeconds));
     }
 
     [Theory]

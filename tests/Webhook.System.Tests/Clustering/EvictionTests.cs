@@ -59,12 +59,15 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
         await QueueEventsAsync(other, endpoint);
         // Another system's shutdown signals the first stage, while the node keeps serving requests.
         using var signal = ActorSystem.Create("signal");
-        var gateway = await leaving.Services.GetRequiredService<ActorSystem>().ActorSelection($"/user/{LessonGateway.Name}").ResolveOne(TimeSpan.FromSeconds(30));
+        var gateway = await leaving.Services.GetRequiredService<ActorSystem>()
+            .ActorSelection($"/user/{LessonGateway.Name}")
+            .ResolveOne(TimeSpan.FromSeconds(30));
         leaving.Services.GetRequiredService<NodeShutdown>().Follow(signal, () => gateway.Tell(LessonGateway.Close.Instance), gateway);
         await CoordinatedShutdown.Get(signal).Run(CoordinatedShutdown.UnknownReason.Instance);
 
         var payload = JsonSerializer.Deserialize<JsonElement>(LessonPayload.ToRendered(Lessons.Sample(Customers[0], "during")).Payload.Span);
-        using var response = await leaving.Api.PostAsJsonAsync("/v1/events", new { events = Customers.Select(id => new { subscription = id, event_id = "during", payload }) });
+        using var response = await leaving.Api.PostAsJsonAsync(
+            "/v1/events", new { events = Customers.Select(id => new { subscription = id, event_id = "during", payload }) });
         var receipts = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("receipts").EnumerateArray();
         Assert.Equal(Customers.Select(_ => "accepted"), receipts.Select(receipt => receipt.GetProperty("receipt").GetString()));
     }
@@ -152,7 +155,8 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
         var server = new NpgsqlConnectionStringBuilder(database.ConnectionString);
         // Both nodes listen on another loopback address, and announce that of a relay.
-        var setups = Plan(2, database).ConvertAll(s => s with { Settings = ["--Webhook:Remoting:HostName=127.0.0.2", "--Webhook:Remoting:PublicHostName=127.0.0.1"] });
+        var setups = Plan(2, database).ConvertAll(
+            s => s with { Settings = ["--Webhook:Remoting:HostName=127.0.0.2", "--Webhook:Remoting:PublicHostName=127.0.0.1"] });
         using TcpRelay toDatabase = new(server.Port), toFirst = RelayTo(setups[0]), toSecond = RelayTo(setups[1]);
         TcpRelay[] network = [toDatabase, toFirst, toSecond];
         server.Port = toDatabase.Port;
@@ -211,7 +215,10 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
         var database = await postgres.NewDatabaseAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
         var setups = Plan(2, database);
-        await using var saturated = new LocalNode(setups[0] with { Database = NodeDatabase.PostgreSql($"{database.ConnectionString};Maximum Pool Size=2;Application Name=saturated") });
+        await using var saturated = new LocalNode(setups[0] with
+        {
+            Database = NodeDatabase.PostgreSql($"{database.ConnectionString};Maximum Pool Size=2;Application Name=saturated")
+        });
         await using var other = new LocalNode(setups[1]);
         await saturated.StartAsync();
         await other.StartAsync();

@@ -29,7 +29,10 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
 
         await using var third = LocalNodeOn(shared);
         var starting = third.StartAsync();
-        await Eventually.TrueAsync(() => third.Output.Contains("Another node is using the same database", StringComparison.Ordinal), () => $"the third waits; {third.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => third.Output.Contains("Another node is using the same database", StringComparison.Ordinal),
+            () => $"the third waits; {third.Output}",
+            seconds: 60);
         Assert.False(await third.IsReadyAsync());
         await second.StopAsync();
         await starting;
@@ -57,7 +60,10 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
         using var first = new NodeProcess(setup);
         using var second = new NodeProcess(setup);
         await first.StartAsync(untilReady: false);
-        await Eventually.TrueAsync(() => first.Output.Contains("forming a new cluster", StringComparison.Ordinal), () => $"the first works; {first.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => first.Output.Contains("forming a new cluster", StringComparison.Ordinal),
+            () => $"the first works; {first.Output}",
+            seconds: 60);
         await EndsUnreadyAsync(second);
         Assert.True(first.IsRunning);
     }

@@ -26,15 +26,24 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
             // Some of the connections are idle and some are busy.
             var target = answers.Count + 100;
             await EndAllAsync(database);
-            await Eventually.TrueAsync(() => answers.Count >= target || sending.IsCompleted, () => $"100 more answers; the node printed:\n{node.Output}", seconds: 60);
+            await Eventually.TrueAsync(
+                () => answers.Count >= target || sending.IsCompleted,
+                () => $"100 more answers; the node printed:\n{node.Output}",
+                seconds: 60);
         }
 
         await enough.CancelAsync();
         await sending;
         Assert.All(answers, code => Assert.Equal(HttpStatusCode.Accepted, code));
-        await Eventually.TrueAsync(() => endpoint.Distinct == answers.Count, () => $"{answers.Count} events arrive; the node printed:\n{node.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => endpoint.Distinct == answers.Count,
+            () => $"{answers.Count} events arrive; the node printed:\n{node.Output}",
+            seconds: 60);
         Assert.Equal(0, endpoint.Duplicates);
-        Assert.DoesNotContain(node.Output.Split('\n'), line => line.Contains("shard", StringComparison.OrdinalIgnoreCase) && line.Contains("restart", StringComparison.OrdinalIgnoreCase));
+        Assert.DoesNotContain(
+            node.Output.Split('\n'),
+            line => line.Contains("shard", StringComparison.OrdinalIgnoreCase)
+                && line.Contains("restart", StringComparison.OrdinalIgnoreCase));
 
         // Create a subscription every few events, because each creation writes to the shard's remembered entities.
         async Task SendAsync(int sender, CancellationToken enough)
@@ -44,7 +53,8 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
                 var id = $"customer-{sender}-{i / 10}";
                 if (i % 10 == 0)
                 {
-                    using var created = await node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}", new { callback_url = endpoint.UrlOf(id) }, CancellationToken.None);
+                    using var created = await node.Api.PutAsJsonAsync(
+                        $"/v1/subscriptions/{id}", new { callback_url = endpoint.UrlOf(id) }, CancellationToken.None);
                     Assert.True(created.IsSuccessStatusCode, $"{created.StatusCode}: {await created.Content.ReadAsStringAsync(CancellationToken.None)}");
                 }
 
@@ -58,7 +68,9 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
     {
         await using var connection = new NpgsqlConnection($"{database.ConnectionString};Pooling=false");
         await connection.OpenAsync();
-        await using var command = new NpgsqlCommand("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()", connection);
+        await using var command = new NpgsqlCommand(
+            "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()",
+            connection);
         await command.ExecuteNonQueryAsync();
     }
 }

@@ -104,7 +104,11 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
         }
 
         Assert.Equal(0, await leaving.ExitedAsync());
-        await Eventually.TrueAsync(() => cluster.Endpoint.Distinct == ids.Count + 1, () => $"all arrived but those of {string.Join(' ', ids.Where(id => !cluster.Endpoint.Has(id, "event-0")))}; {cluster.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => cluster.Endpoint.Distinct == ids.Count + 1,
+            () =>
+                $"all arrived but those of {string.Join(' ', ids.Where(id => !cluster.Endpoint.Has(id, "event-0")))}; {cluster.Output}",
+            seconds: 60);
         Assert.Equal(0, cluster.Endpoint.Duplicates);
     }
 }

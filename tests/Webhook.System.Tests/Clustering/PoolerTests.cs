@@ -42,7 +42,8 @@ public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedP
         try
         {
             await Task.WhenAll(nodes.Select(node => node.StartAsync()));
-            await Task.WhenAll(Enumerable.Range(0, Subscriptions).Select(i => nodes[i % 2].CreateSubscriptionAsync($"customer-{i}", endpoint.UrlOf($"customer-{i}"))));
+            await Task.WhenAll(Enumerable.Range(0, Subscriptions).Select(
+                i => nodes[i % 2].CreateSubscriptionAsync($"customer-{i}", endpoint.UrlOf($"customer-{i}"))));
             var answers = await Task.WhenAll(Enumerable.Range(0, 2 * Subscriptions).Select(SendAsync));
             Assert.All(answers.Take(Subscriptions), of => Assert.All(of, code => Assert.Equal(HttpStatusCode.Accepted, code)));
             Assert.All(answers.Skip(Subscriptions), of => Assert.All(of, code => Assert.Equal(HttpStatusCode.NotFound, code)));

@@ -34,7 +34,9 @@ public sealed partial class RelayedEventsTests(NodeTrio trio)
         var sum = 0L;
         foreach (var node in nodes)
         {
-            sum += long.Parse(Relayed().Match(await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Groups[1].Value, System.Globalization.CultureInfo.InvariantCulture);
+            sum += long.Parse(
+                Relayed().Match(await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative))).Groups[1].Value,
+                System.Globalization.CultureInfo.InvariantCulture);
         }
 
         return sum;

@@ -129,7 +129,9 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IClassFixture
         var database = Open(copy);
         await database.EnsureAsync(MemberTable.Definition);
         await using var connection = database.Connect();
-        await connection.ExecuteAsync("INSERT INTO webhook_members (address, seen_at, process) VALUES (@Address, @SeenAt, @Process)", new { row.Address, row.SeenAt, row.Process });
+        await connection.ExecuteAsync(
+            "INSERT INTO webhook_members (address, seen_at, process) VALUES (@Address, @SeenAt, @Process)",
+            new { row.Address, row.SeenAt, row.Process });
         return copy;
     }
 

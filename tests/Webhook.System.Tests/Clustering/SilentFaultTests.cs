@@ -75,7 +75,8 @@ public sealed class SilentFaultTests(SharedPostgres postgres) : IClassFixture<Sh
         await member.StartAsync();
         var options = member.Services.GetRequiredService<Database>().Options.ConnectionOptions;
         // Like a node of 0.8.0 on MySQL, this connection has no timeout for idle transactions.
-        await using (var predecessor = new DataConnection(new DataOptions().UseConnectionString(options.ProviderName!, $"{memberSetup.Database!.ConnectionString};Pooling=false")))
+        await using (var predecessor = new DataConnection(new DataOptions().UseConnectionString(
+            options.ProviderName!, $"{memberSetup.Database!.ConnectionString};Pooling=false")))
         {
             await predecessor.BeginTransactionAsync();
             await predecessor.ExecuteAsync($"INSERT INTO webhook_members (address, seen_at) VALUES ('akka.tcp://webhook@{joining.Setup.ContactPoint}', 0)");

@@ -74,7 +74,10 @@ public sealed class SplitBrainTests(SplitBrainTests.Cases cases) : IClassFixture
 
         // A healthy node that could not reach one of the two flapping nodes at decision time may be downed with it.
         await Eventually.TrueAsync(
-            () => healthy.Any(n => members.SeenBy(n) is var seen && seen.Intersect(healthy).Count() > healthy.Length / 2 && seen.All(m => members.SeenBy(m).SequenceEqual(seen))),
+            () => healthy.Any(
+                n => members.SeenBy(n) is var seen
+                    && seen.Intersect(healthy).Count() > healthy.Length / 2
+                    && seen.All(m => members.SeenBy(m).SequenceEqual(seen))),
             () => $"one cluster; {members.Views}",
             seconds: 60);
     }

@@ -57,7 +57,9 @@ public sealed class KillTests(ITestOutputHelper output)
             seconds: 120);
         output.WriteLine($"{receipts.Count} receipts, {endpoint.Distinct} delivered, {endpoint.Duplicates} duplicates, {Kills} kills");
         Assert.Equal(Subscriptions * EventsEach, receipts.Count);
-        Assert.All(Enumerable.Range(0, Subscriptions), i => Assert.Equal(Enumerable.Range(0, EventsEach).Select(e => $"event-{e}"), endpoint.OrderOf($"customer-{i}")));
+        Assert.All(
+            Enumerable.Range(0, Subscriptions),
+            i => Assert.Equal(Enumerable.Range(0, EventsEach).Select(e => $"event-{e}"), endpoint.OrderOf($"customer-{i}")));
         // Each sends one event after the other, so one or two of each can have been without a record; what had one is not sent again, or it were far more.
         Assert.True(endpoint.Duplicates <= 2 * Kills * Subscriptions, $"{endpoint.Duplicates} duplicates");
     }

@@ -26,7 +26,11 @@ public sealed class OpenIdSignInTests : IDisposable
         Assert.Equal((HttpStatusCode.OK, $"{_url}/cluster"), await SignInAsync("first-line"));
         Assert.Equal((HttpStatusCode.Forbidden, $"{_url}/sign-in/callback"), await SignInAsync("stranger"));
         Assert.Equal(
-            ["operator@example.com signed in to the dashboard as Operator", "support@example.com signed in to the dashboard as Support", "first-line@example.com signed in to the dashboard as Helpdesk"],
+            [
+                "operator@example.com signed in to the dashboard as Operator",
+                "support@example.com signed in to the dashboard as Support",
+                "first-line@example.com signed in to the dashboard as Helpdesk"
+            ],
             _log.Where(line => line.Contains("signed in", StringComparison.Ordinal)));
         AssertLogged("denied", "stranger@example.com", claim, "staff, stranger");
     }

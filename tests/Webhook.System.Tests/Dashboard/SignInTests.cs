@@ -95,7 +95,11 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
         visitor.Http.DefaultRequestHeaders.Add("Origin", shared.Node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority));
         foreach (var (tab, wanted) in new[] { ("first", "/cluster"), ("second", "/subscriptions") })
         {
-            using var signedIn = await visitor.PostAsync("/sign-in", ("key", KeyedNode.OperatorKey), ("from", wanted), ("__RequestVerificationToken", $"stale in the {tab}"));
+            using var signedIn = await visitor.PostAsync(
+                "/sign-in",
+                ("key", KeyedNode.OperatorKey),
+                ("from", wanted),
+                ("__RequestVerificationToken", $"stale in the {tab}"));
             Assert.Equal((HttpStatusCode.Redirect, wanted), (signedIn.StatusCode, signedIn.Headers.Location!.ToString()));
         }
     }

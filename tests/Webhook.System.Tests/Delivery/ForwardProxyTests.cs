@@ -94,7 +94,10 @@ public sealed class ForwardProxyTests
         await using var proxy = await ProxyServer.StartForwardAsync("node s3cret.word");
         await using var endpoint = new RawEndpoint(Thanks);
 
-        Assert.Equal(Outcome.Delivered, (await PostAsync(endpoint.Url, new DeliveryOptions { Proxy = $"http://node:s3cret%2Eword@127.0.0.1:{proxy.Port}" })).Outcome);
+        Assert.Equal(
+            Outcome.Delivered,
+            (await PostAsync(endpoint.Url, new DeliveryOptions { Proxy = $"http://node:s3cret%2Eword@127.0.0.1:{proxy.Port}" }))
+                .Outcome);
         var refused = await PostAsync(endpoint.Url, new DeliveryOptions { Proxy = $"http://node:guessed@127.0.0.1:{proxy.Port}" });
 
         Assert.Equal(Outcome.Failed, refused.Outcome);

@@ -70,11 +70,19 @@ public sealed class MutualTlsTests : IDisposable
         var options = new DeliveryOptions { Proxy = $"127.0.0.1:{proxy.Port}" };
         using var poster = Posting.Poster(options, new SystemNameResolver(options), "127.0.0.0/8");
         var request = Request("ann", Ann, UrlOf(nginx));
-        request = request with { Settings = request.Settings with { OAuth = new OAuthClient($"{UrlOf(nginx, "token")}", "client", new Secret("secret"), null) } };
+        request = request with
+        {
+            Settings = request.Settings with
+            {
+                OAuth = new OAuthClient($"{UrlOf(nginx, "token")}", "client", new Secret("secret"), null)
+            }
+        };
 
         var result = await new CheckSequence(
             request.Settings,
-            async check => await poster.PostAsync(request with { OmitsClientCertificate = check.OmitsClientCertificate }, CancellationToken.None)).RunAsync(isForOperators: false);
+            async check => await poster.PostAsync(
+                request with { OmitsClientCertificate = check.OmitsClientCertificate },
+                CancellationToken.None)).RunAsync(isForOperators: false);
 
         Assert.True(result.Checks[0].Passed, result.Checks[0].Advice);
         Assert.True(result.Checks.Single(check => check.Name == "missing_client_certificate") is { Passed: true, Status: 400, Advice: null });
@@ -101,7 +109,11 @@ public sealed class MutualTlsTests : IDisposable
             using var poster = Posting.Poster(names: new ScriptedNames([System.Net.IPAddress.Loopback]));
             var url = new Uri($"https://{host}:{endpoint.Url.Port}/");
             var result = await poster.PostAsync(Request("ann", named with { TrustedCa = Root.Pem + selfSigned.Pem }, url), CancellationToken.None);
-            Assert.True(error is null ? result.Outcome == Outcome.Delivered : result.Error?.Contains(error, StringComparison.Ordinal) == true, $"{error}: {result.Error}");
+            Assert.True(
+                error is null
+                    ? result.Outcome == Outcome.Delivered
+                    : result.Error?.Contains(error, StringComparison.Ordinal) == true,
+                $"{error}: {result.Error}");
         }
 
         Assert.Empty(downloads.Requests);
@@ -121,7 +133,10 @@ public sealed class MutualTlsTests : IDisposable
         }
 
         Assert.Contains("requires a client certificate", (await PostAsync("anonymous", TrustOnly, url)).Error, StringComparison.Ordinal);
-        Assert.Contains("client certificate", (await PostAsync("foreign", WithCertificate(TestCertificate.Create("Stranger")), url)).Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "client certificate",
+            (await PostAsync("foreign", WithCertificate(TestCertificate.Create("Stranger")), url)).Error,
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -25,17 +25,34 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
         Assert.All(results, result => Assert.Equal((Outcome.Delivered, null), (result.Outcome, result.Error)));
         var token = Assert.Single(endpoint.All.Select(post => post.Headers["Authorization"]).Distinct());
         var known = await shared.Server.IntrospectAsync(token);
-        Assert.Equal((true, clientId, "events:write"), (known.GetProperty("active").GetBoolean(), known.GetProperty("client_id").GetString(), known.GetProperty("scope").GetString()));
+        Assert.Equal(
+            (true, clientId, "events:write"),
+            (known.GetProperty("active").GetBoolean(), known.GetProperty("client_id").GetString(),
+                known.GetProperty("scope").GetString()));
     }
 
     [Theory]
-    [InlineData("header client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client. Check the client id and the client secret.")]
-    [InlineData("body client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client. Check the client id and the client secret.")]
-    [InlineData("header client", OpenIdProvider.ClientSecret, "offline_access", "OAuth token request failed: the token server returned HTTP 400 invalid_scope. Check the scope.")]
+    [InlineData(
+        "header client",
+        "guessed",
+        null,
+        "OAuth token request failed: the token server returned HTTP 401 invalid_client. Check the client id and the client secret.")]
+    [InlineData(
+        "body client",
+        "guessed",
+        null,
+        "OAuth token request failed: the token server returned HTTP 401 invalid_client. Check the client id and the client secret.")]
+    [InlineData(
+        "header client",
+        OpenIdProvider.ClientSecret,
+        "offline_access",
+        "OAuth token request failed: the token server returned HTTP 400 invalid_scope. Check the scope.")]
     public async Task OAuth_errors_are_reported_with_advice(string clientId, string secret, string? scope, string problem)
     {
         var result = await PostAsync(Request("http://127.0.0.1:9/hook", $"{shared.Server.Url}/token", clientId, secret, scope));
-        Assert.Equal((Outcome.Failed, null, false, problem, ErrorKind.WrongAuthorization), (result.Outcome, result.Status, result.Reached, result.Error, result.ErrorKind));
+        Assert.Equal(
+            (Outcome.Failed, null, false, problem, ErrorKind.WrongAuthorization),
+            (result.Outcome, result.Status, result.Reached, result.Error, result.ErrorKind));
     }
 
     [Fact]
@@ -75,7 +92,11 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
     [InlineData(404, "<html><title>Not here</title></html>", "returned HTTP 404. Check the token URL.", "Not here")]
     [InlineData(503, "", "returned HTTP 503.", "")]
     [InlineData(429, "", "returned HTTP 429.", "")]
-    [InlineData(400, """{"error":"invalid_client","error_description":"No client a with secret s3cr:t/of+this%test&"}""", "returned HTTP 400 invalid_client. Check the client id and the client secret.", "No client a with secret [secret]")]
+    [InlineData(
+        400,
+        """{"error":"invalid_client","error_description":"No client a with secret s3cr:t/of+this%test&"}""",
+        "returned HTTP 400 invalid_client. Check the client id and the client secret.",
+        "No client a with secret [secret]")]
     [InlineData(400, """{"error":"unauthorized_client"}""", "returned HTTP 400 unauthorized_client. Allow the client_credentials grant for this client.", "")]
     [InlineData(400, """{"error":"ann@example.com is locked"}""", "returned HTTP 400.", "ann@example.com is locked")]
     public async Task Token_servers_own_text_is_only_in_the_excerpt_and_without_secrets(int status, string text, string problem, string excerpt)
@@ -103,7 +124,9 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
         Assert.Equal(("OAuth token request failed: the token server timed out after 0.3 s.", true), (slow.Error, slow.TimedOut));
 
         var closed = await PostAsync(Request("http://127.0.0.1:9/hook", $"http://127.0.0.1:{Ports.Free()}/token"));
-        Assert.Equal("OAuth token request failed: the token server is unreachable. Connection refused. Nothing is listening at that address and port.", closed.Error);
+        Assert.Equal(
+            "OAuth token request failed: the token server is unreachable. Connection refused. Nothing is listening at that address and port.",
+            closed.Error);
     }
 
     [Fact]
@@ -140,7 +163,13 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
     private static PostRequest Request(string url, string tokenUrl, string clientId = "a", string secret = OpenIdProvider.ClientSecret, string? scope = null)
     {
         var request = Posting.Request(new Uri(url));
-        return request with { Settings = request.Settings with { OAuth = new OAuthClient(tokenUrl, clientId, TestVault.Shared.Encrypt(new Secret(secret)), scope) } };
+        return request with
+        {
+            Settings = request.Settings with
+            {
+                OAuth = new OAuthClient(tokenUrl, clientId, TestVault.Shared.Encrypt(new Secret(secret)), scope)
+            }
+        };
     }
 
     /// <summary>An OAuth provider shared by all tests in the class.</summary>

@@ -68,7 +68,9 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     {
         foreach (var suite in new[]
         {
-            TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA, TlsCipherSuite.TLS_RSA_WITH_AES_256_GCM_SHA384, TlsCipherSuite.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
+            TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA,
+            TlsCipherSuite.TLS_RSA_WITH_AES_256_GCM_SHA384,
+            TlsCipherSuite.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
             TlsCipherSuite.TLS_RSA_WITH_AES_128_CBC_SHA, TlsCipherSuite.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
         })
         {
@@ -183,13 +185,19 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         using var issuer = intermediate.Certificate;
         await using var shop = ShopOf(issuer);
         using var shown = intermediate.Issue(named: shop.Url);
-        using var node = new NodeProcess($"--Webhook:Remoting:Tls:CertificatePath={ours.Issue("node")}", $"--Webhook:Remoting:Tls:AuthorityPath={ours.CertificatePath}");
+        using var node = new NodeProcess(
+            $"--Webhook:Remoting:Tls:CertificatePath={ours.Issue("node")}",
+            $"--Webhook:Remoting:Tls:AuthorityPath={ours.CertificatePath}");
         await node.StartAsync();
 
         using var connection = new TcpClient();
         await connection.ConnectAsync(IPAddress.Loopback, node.Setup.RemotingPort);
         await using var stream = new SslStream(connection.GetStream(), false, (_, certificate, _, _) => certificate is not null);
-        var options = new SslClientAuthenticationOptions { TargetHost = "node", ClientCertificateContext = SslStreamCertificateContext.Create(shown, null, offline: true) };
+        var options = new SslClientAuthenticationOptions
+        {
+            TargetHost = "node",
+            ClientCertificateContext = SslStreamCertificateContext.Create(shown, null, offline: true)
+        };
         // The node has validated the certificate by the time it closes the connection.
         var refused = await Record.ExceptionAsync(async () =>
         {

@@ -131,7 +131,11 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         ];
         var run = Task.Run(() => service.EntryPoint!.Invoke(null, [settings]));
         var field = service.GetType("Running")!.GetField("App")!;
-        await Eventually.TrueAsync(() => run.IsCompleted || (field.GetValue(null) as WebApplication)?.Urls.Any(url => !url.EndsWith(":0", StringComparison.Ordinal)) == true, "the service listens");
+        await Eventually.TrueAsync(
+            () => run.IsCompleted
+                || (field.GetValue(null) as WebApplication)
+                    ?.Urls.Any(url => !url.EndsWith(":0", StringComparison.Ordinal)) == true,
+            "the service listens");
         Assert.False(run.IsCompleted, $"{run.Exception}");
         await using var app = (WebApplication)field.GetValue(null)!;
         var curl = GetPage("sender.md").CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
@@ -171,7 +175,8 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
 
             """;
         var samples = Unindent(Sample("outbox/Program.cs") + Sample("SendEvent.cs") + Sample("akka/PipeTo.cs") + Sample("akka/ActorSelection.cs"));
-        var snippets = GetPage("sender.md").CodeIn("csharp").Concat(GetPage("personal-data.md").CodeIn("csharp")).Concat(GetPage("recovery.md").CodeIn("csharp"));
+        var snippets = GetPage("sender.md").CodeIn("csharp").Concat(GetPage("personal-data.md").CodeIn("csharp"))
+            .Concat(GetPage("recovery.md").CodeIn("csharp"));
         var standalone = Assert.Single(
             snippets.Except(InjectedConnection), snippet => !samples.Contains(Unindent(snippet), StringComparison.Ordinal));
         var program = Compiler.Compile(Usings, setup + standalone).EntryPoint!;

@@ -44,10 +44,13 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         var page = Repository.Read("docs", "sending-over-http.md");
         var sample = Sample().Matches(page).Single(match => match.Groups["language"].Value == language);
         using var folder = new TempFolder();
-        await File.WriteAllTextAsync(Path.Combine(folder.Path, sample.Groups["file"].Value), Repository.Read("docs", sample.Groups["path"].Value).Replace("customer-1", subscription, StringComparison.Ordinal));
+        await File.WriteAllTextAsync(
+            Path.Combine(folder.Path, sample.Groups["file"].Value),
+            Repository.Read("docs", sample.Groups["path"].Value).Replace("customer-1", subscription, StringComparison.Ordinal));
         File.Copy(Repository.PathOf("docs", "lesson.json"), Path.Combine(folder.Path, "lesson.json"));
         var command = sample.Groups["command"].Value.Split(' ');
-        var (code, output, error) = await CommandRunner.RunProgramAsync(command[0], folder.Path, "", command[1..], ("WEBHOOK_URL", url), ("WEBHOOK_KEY", "any"));
+        var (code, output, error) = await CommandRunner.RunProgramAsync(
+            command[0], folder.Path, "", command[1..], ("WEBHOOK_URL", url), ("WEBHOOK_KEY", "any"));
         Assert.True((code == 0) == succeeds, output + error);
         return output + error;
     }

@@ -22,7 +22,9 @@ public sealed class ManualTests
             ["tests/Webhook.Chaos"] = chaos,
         };
         // Node settings are checked by another test, and the fuzzer has no options.
-        var commands = Manual.Pages.SelectMany(page => page.Commands).Where(c => !c.Arguments.StartsWith("--Webhook:", StringComparison.Ordinal) && c.Project != "tests/Webhook.Fuzz").ToList();
+        var commands = Manual.Pages.SelectMany(page => page.Commands)
+            .Where(c => !c.Arguments.StartsWith("--Webhook:", StringComparison.Ordinal) && c.Project != "tests/Webhook.Fuzz")
+            .ToList();
         Assert.Equal(programs.Keys.Order(), commands.Select(c => c.Project).Distinct().Order());
         Assert.All(commands, c => Assert.Empty(programs[c.Project].Parse(c.Arguments).Errors));
     }

@@ -126,14 +126,21 @@ public sealed class RestorePageTests : IDisposable
 
         await UntilOutboxIsCurrentAsync();
         await service.StopLessonsAsync();
-        await Eventually.TrueAsync(() => Missing().Count == 0, () => $"every lesson arrives; missing: {string.Join(", ", Missing())}\n{node.Output}", seconds: 60);
-        Assert.DoesNotContain(endpoint.All.Skip(before), post => post.Subscription is "former-url" or "former-customer" || post.WebhookId is ErasedFromBackup or Erased);
+        await Eventually.TrueAsync(
+            () => Missing().Count == 0,
+            () => $"every lesson arrives; missing: {string.Join(", ", Missing())}\n{node.Output}",
+            seconds: 60);
+        Assert.DoesNotContain(
+            endpoint.All.Skip(before),
+            post => post.Subscription is "former-url" or "former-customer" || post.WebhookId is ErasedFromBackup or Erased);
         Assert.True(isVolumeLost || !endpoint.Has(Unchanged, Dropped));
         Assert.All(endpoint.All.Where(post => post.Subscription == Unchanged), post => Assert.Equal("Bearer their-token", post.Headers["Authorization"]));
         Assert.All(endpoint.All.Where(post => post.Subscription is Moved or Created), post =>
         {
             var timestamp = long.Parse(post.Headers["webhook-timestamp"], CultureInfo.InvariantCulture);
-            Assert.Contains(WebhookSignature.Sign([new Secret(CurrentSecret)], post.WebhookId, timestamp, post.Body), post.Headers["webhook-signature"].Split(' '));
+            Assert.Contains(
+                WebhookSignature.Sign([new Secret(CurrentSecret)], post.WebhookId, timestamp, post.Body),
+                post.Headers["webhook-signature"].Split(' '));
             Assert.Equal("Bearer current-token", post.Headers["Authorization"]);
         });
 

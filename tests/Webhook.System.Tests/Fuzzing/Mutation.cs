@@ -8,7 +8,11 @@ internal static class Mutation
     /// <summary>One of <paramref name="seeds"/>, a few times changed: bytes replaced, cut out, put in, repeated, and seeds joined.</summary>
     public static Gen<byte[]> Of(byte[][] seeds)
     {
-        var change = Gen.Select(Gen.Int[0, 4], Gen.Int[0, int.MaxValue], Gen.Int[0, 40], Gen.OneOf(Gen.Byte, Gen.OneOf("{}[]\",:\\\n0-eE.u\0\u001e"u8.ToArray())));
+        var change = Gen.Select(
+            Gen.Int[0, 4],
+            Gen.Int[0, int.MaxValue],
+            Gen.Int[0, 40],
+            Gen.OneOf(Gen.Byte, Gen.OneOf("{}[]\",:\\\n0-eE.u\0\u001e"u8.ToArray())));
         return Gen.Select(Gen.OneOf(seeds), Gen.OneOf(seeds), change.Array[0, 6]).Select((seed, other, changes) => Apply(seed, other, changes));
     }
 

@@ -135,7 +135,8 @@ public sealed class BrowserWindow : IAsyncDisposable
         // Loading axe is slow, and a transition can start meanwhile.
         await Page.EvaluateAsync(Axe);
         await Eventually.TrueAsync(
-            () => Page.EvaluateAsync<bool>("document.getAnimations().every(a => a.playState !== 'running' || a.effect.getComputedTiming().endTime === Infinity)"),
+            () => Page.EvaluateAsync<bool>(
+                "document.getAnimations().every(a => a.playState !== 'running' || a.effect.getComputedTiming().endTime === Infinity)"),
             $"{Page.Url} is at rest");
         var found = await Page.EvaluateAsync<string[]>(SeriousViolations);
         Assert.True(found.Length == 0, $"{Page.Url}: {string.Join("; ", found)}");

@@ -46,7 +46,9 @@ internal sealed class ProxyServer : IAsyncDisposable
         "nginx",
         (folder, port) =>
         {
-            File.WriteAllText(Path.Combine(folder, "certificate.pem"), $"{certificate.ExportCertificatePem()}\n{certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}\n");
+            File.WriteAllText(
+                Path.Combine(folder, "certificate.pem"),
+                $"{certificate.ExportCertificatePem()}\n{certificate.GetECDsaPrivateKey()!.ExportPkcs8PrivateKeyPem()}\n");
             return $$"""
                 daemon off;
                 pid {{folder}}/pid;

@@ -33,10 +33,19 @@ public sealed class PrerequisitesTests
         await node.ExecuteAsync(
             isMySql ? $"CREATE USER {role} IDENTIFIED BY 'secret'; GRANT SELECT, INSERT, UPDATE, DELETE ON * TO {role}"
             : $"CREATE ROLE {role} LOGIN PASSWORD 'secret'; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO {role}");
-        node.Setup = owner with { Database = owner.Database! with { ConnectionString = $"{owner.Database.ConnectionString};{(isMySql ? "User ID" : "Username")}={role};Password=secret" } };
+        node.Setup = owner with
+        {
+            Database = owner.Database! with
+            {
+                ConnectionString =
+                    $"{owner.Database.ConnectionString};{(isMySql ? "User ID" : "Username")}={role};Password=secret"
+            }
+        };
 
         await node.StartAsync(health: "verification_count");
-        await Eventually.TrueAsync(() => node.Output.Contains("has not joined a cluster. The database is not usable", StringComparison.Ordinal), () => node.Output);
+        await Eventually.TrueAsync(
+            () => node.Output.Contains("has not joined a cluster. The database is not usable", StringComparison.Ordinal),
+            () => node.Output);
         Assert.False(await node.IsReadyAsync());
         Assert.Equal(0, await node.CountAsync("webhook_members"));
         await AssertUnavailableAsync(node, "database migrate");

@@ -31,7 +31,10 @@ public sealed partial class ReverseProxyTests
 
         using var signedIn = await SignInAsync(browser, KeyedNode.OperatorKey);
         Assert.Equal(HttpStatusCode.Redirect, signedIn.StatusCode);
-        Assert.Contains("; secure", signedIn.Headers.GetValues("Set-Cookie").Single(c => c.StartsWith("webhook-session", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Contains(
+            "; secure",
+            signedIn.Headers.GetValues("Set-Cookie").Single(c => c.StartsWith("webhook-session", StringComparison.Ordinal)),
+            StringComparison.Ordinal);
 
         using var negotiation = await browser.PostAsync(new Uri("/_blazor/negotiate?negotiateVersion=1", UriKind.Relative), null);
         Assert.Equal(HttpStatusCode.OK, negotiation.StatusCode);
@@ -292,7 +295,11 @@ public sealed partial class ReverseProxyTests
     private static async Task<HttpResponseMessage> SignInAsync(HttpClient browser, string key)
     {
         var page = await browser.GetStringAsync(new Uri("/sign-in", UriKind.Relative));
-        using var form = new FormUrlEncodedContent(new Dictionary<string, string> { ["__RequestVerificationToken"] = Token().Match(page).Groups[1].Value, ["key"] = key });
+        using var form = new FormUrlEncodedContent(new Dictionary<string, string>
+        {
+            ["__RequestVerificationToken"] = Token().Match(page).Groups[1].Value,
+            ["key"] = key
+        });
         return await browser.PostAsync(new Uri("/sign-in", UriKind.Relative), form);
     }
 

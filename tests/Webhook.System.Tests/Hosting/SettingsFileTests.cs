@@ -38,7 +38,10 @@ public sealed class SettingsFileTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "appsettings.json"), "{ nonsense");
         var (code, _, error) = await CommandRunner.RunProgramAsync("dotnet", _folder.Path, [typeof(Node).Assembly.Location, "database", "migrate"]);
         Assert.Equal(1, code);
-        Assert.StartsWith($"{Path.Combine(_folder.Path, "appsettings.json")}, line 1: ", Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"{Path.Combine(_folder.Path, "appsettings.json")}, line 1: ",
+            Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries)),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -48,7 +51,10 @@ public sealed class SettingsFileTests : IDisposable
         var old = Path.Combine(_folder.Path, "data", "webhook.db");
         await File.WriteAllTextAsync(old, "");
         var error = await FailsAsync("""{ "Webhook": { "Persistence": { "ConnectionString": "Data Source=other.db" } } }""");
-        Assert.StartsWith($"Webhook:Persistence:ConnectionString points to {Path.Combine(_folder.Path, "other.db")}, but version 0.3.0 resolved the same settings to {old}", error, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"Webhook:Persistence:ConnectionString points to {Path.Combine(_folder.Path, "other.db")}, but version 0.3.0 resolved the same settings to {old}",
+            error,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -58,7 +64,10 @@ public sealed class SettingsFileTests : IDisposable
         var old = Path.Combine(_folder.Path, "~", "webhook.db");
         await File.WriteAllTextAsync(old, "");
         var error = await FailsAsync("{}", "--Webhook:Persistence:ConnectionString=Data Source=~/webhook.db");
-        Assert.Contains($"points to {Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "webhook.db")}, ", error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"points to {Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "webhook.db")}, ",
+            error,
+            StringComparison.Ordinal);
         Assert.Contains(old, error, StringComparison.Ordinal);
     }
 
@@ -88,7 +97,8 @@ public sealed class SettingsFileTests : IDisposable
     private async Task<string> FailsAsync(string settings, params string[] arguments)
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "appsettings.json"), settings);
-        var (code, _, error) = await CommandRunner.RunProgramAsync("dotnet", _folder.Path, [typeof(Node).Assembly.Location, "--Webhook:Remoting:Port=0", .. arguments]);
+        var (code, _, error) = await CommandRunner.RunProgramAsync(
+            "dotnet", _folder.Path, [typeof(Node).Assembly.Location, "--Webhook:Remoting:Port=0", .. arguments]);
         Assert.Equal(1, code);
         return Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }

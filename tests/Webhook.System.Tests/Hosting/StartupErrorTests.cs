@@ -31,11 +31,16 @@ public sealed class StartupErrorTests : IDisposable
     [Fact]
     [Trait("Category", "Gate")]
     public async Task Non_local_bind_address_is_reported() =>
-        await FailsAsync("Cannot listen on Webhook:Remoting:HostName and Port", "--Webhook:Remoting:HostName=192.0.2.1", "--Webhook:Remoting:PublicHostName=127.0.0.1");
+        await FailsAsync(
+            "Cannot listen on Webhook:Remoting:HostName and Port",
+            "--Webhook:Remoting:HostName=192.0.2.1",
+            "--Webhook:Remoting:PublicHostName=127.0.0.1");
 
     [Fact]
     public async Task HTTP_port_in_use_is_reported() =>
-        await FailsAsync($"Cannot listen on Webhook:Http:Url: Failed to bind to address http://127.0.0.1:{TakenPort}", $"--Webhook:Http:Url=http://127.0.0.1:{TakenPort}");
+        await FailsAsync(
+            $"Cannot listen on Webhook:Http:Url: Failed to bind to address http://127.0.0.1:{TakenPort}",
+            $"--Webhook:Http:Url=http://127.0.0.1:{TakenPort}");
 
     [Fact]
     [Trait("Category", "Gate")]
@@ -58,7 +63,12 @@ public sealed class StartupErrorTests : IDisposable
     private async Task FailsAsync(string sentence, params string[] settings)
     {
         var (code, _, error) = await CommandRunner.RunAsync(
-            ["--Webhook:Http:Url=http://127.0.0.1:0", "--Webhook:Remoting:Port=0", $"--Webhook:Persistence:ConnectionString=Data Source={_folder.File}", .. settings]);
+            [
+                "--Webhook:Http:Url=http://127.0.0.1:0",
+                "--Webhook:Remoting:Port=0",
+                $"--Webhook:Persistence:ConnectionString=Data Source={_folder.File}",
+                .. settings
+            ]);
         Assert.Equal(1, code);
         var line = Assert.Single(error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.StartsWith(sentence, line, StringComparison.Ordinal);

@@ -97,7 +97,8 @@ public sealed class ContactVerificationTests
         Assert.Equal(HttpStatusCode.Conflict, await VerifyAsync("""{"email":"bob@example.com"}"""));
         Assert.Empty(await server.MailsAsync());
 
-        async Task<HttpStatusCode> VerifyAsync(string body) => (await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/contact/verify", body)).Status;
+        async Task<HttpStatusCode> VerifyAsync(string body) =>
+            (await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/contact/verify", body)).Status;
 
         async Task<string?> StatusAsync() => (await node.GetAsync("/v1/subscriptions/customer-1/contact")).GetProperty("status").GetString();
     }
@@ -111,7 +112,12 @@ public sealed class ContactVerificationTests
     {
         using var folder = new TempFolder();
         var database = await AnyDatabase.OpenEmptyAsync(provider, folder);
-        var view = new SubscriptionView("customer-1", 1, "https://example.com/", false, false, 1, Webhook.Domain.Phase.Idle, 0, 0, 0, null, null, "127.0.0.1:4053") { ContactEmail = "ann@example.com" };
+        var view = new SubscriptionView(
+            "customer-1", 1, "https://example.com/", false, false, 1, Webhook.Domain.Phase.Idle, 0, 0, 0, null, null,
+            "127.0.0.1:4053")
+        {
+            ContactEmail = "ann@example.com"
+        };
         await using (var connection = database.Connect())
         {
             await connection.ExecuteAsync(
@@ -125,7 +131,8 @@ public sealed class ContactVerificationTests
         foreach (var id in new[] { "customer-1", "without-a-row" })
         {
             Assert.Equal(VerificationLimit.Unused, await contacts.ReadLimitAsync(id, default));
-            var swapped = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() => contacts.TryUpdateLimitAsync(id, VerificationLimit.Unused, next, default))));
+            var swapped = await Task.WhenAll(Enumerable.Range(0, 4).Select(
+                _ => Task.Run(() => contacts.TryUpdateLimitAsync(id, VerificationLimit.Unused, next, default))));
             Assert.Single(swapped, won => won);
             Assert.Equal(next, await contacts.ReadLimitAsync(id, default));
         }
@@ -154,7 +161,12 @@ public sealed class ContactVerificationTests
 
     private static async Task<SubscriptionView> SetContactAsync(ApiNode node, string? email)
     {
-        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", JsonSerializer.Serialize(new { callback_url = "https://127.0.0.1/secret-path", contact_email = email }));
-        return Assert.IsType<SubscriptionView>((await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription("customer-1"), default)).Value);
+        await node.OkAsync(
+            HttpMethod.Put,
+            "/v1/subscriptions/customer-1",
+            JsonSerializer.Serialize(new { callback_url = "https://127.0.0.1/secret-path", contact_email = email }));
+        return Assert.IsType<SubscriptionView>(
+            (await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription("customer-1"), default))
+                .Value);
     }
 }

@@ -61,7 +61,9 @@ internal sealed class EximServer : IAsyncDisposable
         {
             using var certificate = authority.IssueRsa();
             using var key = certificate.GetRSAPrivateKey()!;
-            await File.WriteAllTextAsync(Path.Combine(server._folder, "server.pem"), $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
+            await File.WriteAllTextAsync(
+                Path.Combine(server._folder, "server.pem"),
+                $"{certificate.ExportCertificatePem()}\n{key.ExportPkcs8PrivateKeyPem()}\n");
         }
 
         await server.OfferAsync("STARTTLS", "PLAIN");
@@ -124,7 +126,9 @@ internal sealed class EximServer : IAsyncDisposable
         // Exim logs an email before accepting it, and writes it to the maildir shortly afterwards.
         var taken = File.Exists(LogFile) ? (await File.ReadAllLinesAsync(LogFile)).Count(line => line.Contains(" <= ", StringComparison.Ordinal)) : 0;
         var folder = Path.Combine(_folder, "mails", "new");
-        await Eventually.TrueAsync(() => taken == 0 || (Directory.Exists(folder) && Directory.GetFiles(folder).Length >= taken), "what was taken is in the folder");
+        await Eventually.TrueAsync(
+            () => taken == 0 || (Directory.Exists(folder) && Directory.GetFiles(folder).Length >= taken),
+            "what was taken is in the folder");
         return taken == 0 ? [] : [.. Directory.GetFiles(folder).OrderBy(File.GetLastWriteTimeUtc).Select(file => MimeMessage.Load(file))];
     }
 

@@ -41,14 +41,19 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await Task.WhenAll(SweepAsync(node, Minute), SweepAsync(node, Minute));
         var first = Assert.Single(await server.MailsAsync());
         Assert.Equal("Deliveries to 127.0.0.1 are suspended", first.Subject);
-        Assert.Equal(("Platform <webhooks@example.com>", "engineer@customer.example.com"), (first.From.ToString().Replace("\"", "", StringComparison.Ordinal), first.To.ToString()));
+        Assert.Equal(
+            ("Platform <webhooks@example.com>", "engineer@customer.example.com"),
+            (first.From.ToString().Replace("\"", "", StringComparison.Ordinal), first.To.ToString()));
         Assert.Matches("Reason: .*500.*\nQueued events: 1\nSubscription: customer-1\n", first.TextBody!.ReplaceLineEndings("\n"));
         Assert.Contains("queue fills up", first.TextBody, StringComparison.Ordinal);
         Assert.Matches("<td [^>]*>[^<]*500[^<]*</td>", first.HtmlBody);
         AssertLinkOpens(node, first, "customer-1");
 
         await node.SendAsync("customer-1", "woken");
-        await node.AwaitAsync("customer-1", v => v.GetProperty("phase").GetString() == "Suspended" && v.GetProperty("undelivered").GetInt32() == 2, "it is suspended again");
+        await node.AwaitAsync(
+            "customer-1",
+            v => v.GetProperty("phase").GetString() == "Suspended" && v.GetProperty("undelivered").GetInt32() == 2,
+            "it is suspended again");
         await Eventually.TrueAsync(
             async () => (await node.GetAsync("/v1/subscriptions")).GetProperty("subscriptions").EnumerateArray()
                 .Any(row => row.GetProperty("phase").GetString() == "Suspended" && row.GetProperty("undelivered").GetInt32() == 2),
@@ -60,7 +65,9 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await SweepAsync(node, TimeSpan.FromDays(1.2));
         await SweepAsync(node, TimeSpan.FromDays(7.1));
         await SweepAsync(node, TimeSpan.FromDays(8.1));
-        Assert.Equal([first.Subject, "Deliveries to 127.0.0.1 are still suspended", "Deliveries to 127.0.0.1 are still suspended"], (await server.MailsAsync()).Select(m => m.Subject));
+        Assert.Equal(
+            [first.Subject, "Deliveries to 127.0.0.1 are still suspended", "Deliveries to 127.0.0.1 are still suspended"],
+            (await server.MailsAsync()).Select(m => m.Subject));
 
         endpoint.Answer = _ => 200;
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/resume");
@@ -90,7 +97,10 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
         // Only the sweep's clock advances, so the subscription is never suspended.
         await using var node = await StartAsync(server, isPostgreSql, "--Webhook:Delivery:Interval=00:10:00");
-        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/busy", JsonSerializer.Serialize(new { callback_url = endpoint.Url, contact_email = "a@example.com" }));
+        await node.OkAsync(
+            HttpMethod.Put,
+            "/v1/subscriptions/busy",
+            JsonSerializer.Serialize(new { callback_url = endpoint.Url, contact_email = "a@example.com" }));
         await node.SendAsync("busy", "first");
         await ListedAsync(node, row => row is { Id: "busy", FailingSince: not null }, "the endpoint is failing");
 
@@ -331,7 +341,10 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.WebhookId == "refused" ? 422 : 200);
         await using var node = await StartAsync(server);
-        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", JsonSerializer.Serialize(new { callback_url = endpoint.Url, contact_email = "a@example.com" }));
+        await node.OkAsync(
+            HttpMethod.Put,
+            "/v1/subscriptions/customer-1",
+            JsonSerializer.Serialize(new { callback_url = endpoint.Url, contact_email = "a@example.com" }));
         await node.SendAsync("customer-1", "refused");
         await node.SendAsync("customer-1", "taken-1");
         await ListedAsync(node, row => row is { Id: "customer-1", Parked: 1 }, "one is parked");
@@ -422,7 +435,10 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     private async Task<ApiNode> StartAsync(EximServer server, bool isPostgreSql = false, params string[] settings)
     {
         string[] database = isPostgreSql
-            ? [$"--Webhook:Persistence:Provider={DatabaseProvider.PostgreSql}", $"--Webhook:Persistence:ConnectionString={(await postgres.NewDatabaseAsync()).ConnectionString}"]
+            ? [
+                $"--Webhook:Persistence:Provider={DatabaseProvider.PostgreSql}",
+                $"--Webhook:Persistence:ConnectionString={(await postgres.NewDatabaseAsync()).ConnectionString}"
+            ]
             : [];
         var node = await ApiNode.StartAsync(
             _folder,
@@ -446,7 +462,9 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     private static Task ListedAsync(ApiNode node, Func<SubscriptionListRow, bool> isWanted, string what)
     {
         var search = new SubscriptionListSearch(node.Services.GetRequiredService<SubscriptionListTable>());
-        return Eventually.TrueAsync(async () => (await search.PageAsync(new SubscriptionListFilter(null), after: null, before: null, 100)).Any(isWanted), $"{what}, and the list says so");
+        return Eventually.TrueAsync(
+            async () => (await search.PageAsync(new SubscriptionListFilter(null), after: null, before: null, 100)).Any(isWanted),
+            $"{what}, and the list says so");
     }
 
     /// <summary>Runs one sweep with the clock advanced by <paramref name="later"/>.</summary>

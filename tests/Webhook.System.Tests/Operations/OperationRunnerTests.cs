@@ -52,7 +52,10 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
         async Task<string[]> EntriesAsync() =>
         [
             .. (await node.GetAsync("/v1/audit")).GetProperty("changes").EnumerateArray().Reverse()
-                .Select(entry => string.Join('|', new[] { "by", "change", "subscription", "detail", "result" }.Select(name => entry.GetProperty(name).GetString()))),
+                .Select(entry => string.Join(
+                    '|',
+                    new[] { "by", "change", "subscription", "detail", "result" }
+                        .Select(name => entry.GetProperty(name).GetString()))),
         ];
     }
 
@@ -105,7 +108,9 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
         await Eventually.TrueAsync(async () => (await LatestAsync()).GetProperty("change").GetString() == "test", "the test is audited");
         Assert.Equal("staff", (await LatestAsync()).GetProperty("by").GetString());
 
-        async Task<JsonElement> LatestAsync() => (await node.GetAsync("/v1/audit")).GetProperty("changes").EnumerateArray().DefaultIfEmpty(JsonElement.Parse("""{"change":""}""")).First();
+        async Task<JsonElement> LatestAsync() =>
+            (await node.GetAsync("/v1/audit")).GetProperty("changes").EnumerateArray()
+                .DefaultIfEmpty(JsonElement.Parse("""{"change":""}""")).First();
     }
 
     private static T Get<T>(ApiNode node)

@@ -38,7 +38,10 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
 
         Assert.Equal(["in-backup", "lost-1", "lost-2"], _cluster.Database.Events);
         await Eventually.TrueAsync(() => counted.Total == 2, "only the lost events are counted");
-        Assert.Contains(Warnings(service), line => line.Contains("lost records", StringComparison.Ordinal) && line.Contains("Resending", StringComparison.Ordinal));
+        Assert.Contains(
+            Warnings(service),
+            line => line.Contains("lost records", StringComparison.Ordinal)
+                && line.Contains("Resending", StringComparison.Ordinal));
         Assert.False(_cluster.Database.Checkpoint!.Incomplete);
         Assert.Null(Ids.CheckOutboxId(_cluster.OutboxId));
         Assert.Empty(await database.ReasonsAsync());
@@ -88,7 +91,8 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
     public async Task Loss_just_before_a_graceful_shutdown_is_queued_before_the_final_checkpoint_covers_it()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
-        await using (var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: Fast with { CheckpointInterval = TimeSpan.FromHours(1) }))
+        await using (var service = await ServiceInstance.StartAsync(
+            database.Connect, _cluster, Keep, times: Fast with { CheckpointInterval = TimeSpan.FromHours(1) }))
         {
             await UntilCurrentAsync();
             var backup = _cluster.Database;
@@ -106,7 +110,8 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
     public async Task Shutdown_gives_up_on_a_silent_cluster_with_a_warning_and_releases_the_lease()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
-        var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: Fast with { CheckpointTimeout = TimeSpan.FromMilliseconds(300) });
+        var service = await ServiceInstance.StartAsync(
+            database.Connect, _cluster, Keep, times: Fast with { CheckpointTimeout = TimeSpan.FromMilliseconds(300) });
         await UntilCurrentAsync();
         _cluster.IgnoresCheckpoints = true;
         await service.DisposeAsync();
@@ -193,7 +198,8 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
         // The receipt arrives at the last moment, when the outbox cancels its send.
         var isFirst = 1;
         _cluster.BeforeReceipt = async (_, cancellation) =>
-            await Task.Delay(Interlocked.Exchange(ref isFirst, 0) == 1 ? Timeout.Infinite : 0, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await Task.Delay(Interlocked.Exchange(ref isFirst, 0) == 1 ? Timeout.Infinite : 0, cancellation)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "in-flight"));
         await Eventually.TrueAsync(() => _cluster.Database.Events is ["in-flight"], "the old database has the event");
         _cluster.Restore(backup);
@@ -292,7 +298,10 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
         await UntilCurrentAsync();
 
         Assert.Equal(["kept"], _cluster.Database.Events);
-        Assert.Contains("KeepAccepted", Assert.Single(service.Log.Collector.GetSnapshot(), line => line.Level == LogLevel.Error).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "KeepAccepted",
+            Assert.Single(service.Log.Collector.GetSnapshot(), line => line.Level == LogLevel.Error).Message,
+            StringComparison.Ordinal);
         Assert.Equal(1, counted.Total);
         Assert.True(_cluster.Database.Checkpoint!.Incomplete);
     }
@@ -302,7 +311,8 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
     {
         _cluster.IgnoresCheckpoints = true;
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
-        await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: Fast with { CheckpointTimeout = TimeSpan.FromMilliseconds(200) });
+        await using var service = await ServiceInstance.StartAsync(
+            database.Connect, _cluster, Keep, times: Fast with { CheckpointTimeout = TimeSpan.FromMilliseconds(200) });
         await Eventually.TrueAsync(() => _cluster.Reads > 2, "several reads go unanswered");
         Assert.Empty(Warnings(service));
 

@@ -47,11 +47,15 @@ public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFix
 
         // The nodes reject the late customer's events, which must be resent by name.
         await node.StartAsync();
-        await Eventually.TrueAsync(async () => await database.ReadAsync("SELECT id FROM lesson_outbox_kept WHERE NOT accepted") is not [], "events are rejected as NoSubscription");
+        await Eventually.TrueAsync(
+            async () => await database.ReadAsync("SELECT id FROM lesson_outbox_kept WHERE NOT accepted") is not [],
+            "events are rejected as NoSubscription");
         await UntilCurrentAsync(node);
         await learners.MoreReceiptsAsync();
         await Eventually.TrueAsync(
-            () => service.Log.Collector.GetSnapshot().Any(line => line.Message.Contains($"{Late} are being rejected", StringComparison.Ordinal)), "the log names the lost subscription");
+            () => service.Log.Collector.GetSnapshot()
+                .Any(line => line.Message.Contains($"{Late} are being rejected", StringComparison.Ordinal)),
+            "the log names the lost subscription");
         await lateLearners.StopAsync();
         await learners.StopAsync();
         await database.UntilHandedOverAsync();

@@ -72,7 +72,12 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         var database = await databases.NewAsync(kind, Keep);
         var outbox = OutboxOf(database);
         await SendAsync(database, _cluster, Lessons.Sample("late", "accepted"));
-        await SendAsync(database, Without("late", "never"), Lessons.Sample("late", "rejected"), Lessons.Sample("never", "rejected"), Lessons.Sample("other", "accepted"));
+        await SendAsync(
+            database,
+            Without("late", "never"),
+            Lessons.Sample("late", "rejected"),
+            Lessons.Sample("never", "rejected"),
+            Lessons.Sample("other", "accepted"));
 
         Assert.Equal(2, await outbox.ResendAsync(Yesterday));
         var log = await SendAsync(database, Without("late", "never"));
@@ -94,7 +99,10 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         var database = await databases.NewAsync(kind, Keep);
         await SendAsync(database, _cluster, Lessons.Sample("customer-7", "before"));
         await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {Literal(kind, Yesterday.AddHours(-1))}");
-        await SendAsync(database, Without("customer-7", "never"), Lessons.Sample("customer-1", "first"), Lessons.Sample("customer-7", "rejected"), Lessons.Sample("never", "rejected"), Lessons.Sample("customer-1", "second"));
+        await SendAsync(
+            database, Without("customer-7", "never"), Lessons.Sample("customer-1", "first"),
+            Lessons.Sample("customer-7", "rejected"), Lessons.Sample("never", "rejected"),
+            Lessons.Sample("customer-1", "second"));
         var sql = (kind switch
         {
             ServiceDatabases.Sqlite => Repository.Read("docs", "samples", "outbox", "resend-sqlite.sql"),
@@ -151,7 +159,9 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         await SendAsync(database, _cluster, Lessons.Sample("customer-1", "young"));
         await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {Literal(kind, Yesterday.AddDays(-1.01))} WHERE event_id = 'resent'");
         await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
-        await Eventually.TrueAsync(async () => await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept") is ["young"], "the service purges the resent event");
+        await Eventually.TrueAsync(
+            async () => await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept") is ["young"],
+            "the service purges the resent event");
     }
 
     [Theory]
@@ -212,7 +222,9 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         Assert.Equal(LogLevel.Warning, Assert.Single(service.Log.Collector.GetSnapshot()).Level);
 
         await database.ExecuteAsync("DROP TRIGGER denied");
-        await Eventually.TrueAsync(() => service.Log.Collector.LatestRecord.Message.Contains("available again", StringComparison.Ordinal), "the recovery is logged");
+        await Eventually.TrueAsync(
+            () => service.Log.Collector.LatestRecord.Message.Contains("available again", StringComparison.Ordinal),
+            "the recovery is logged");
     }
 
     [Fact]
@@ -222,12 +234,22 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
         using var sent = new MetricCollector<long>(OutboxMetrics.Sent);
         await using var service = await ServiceInstance.StartAsync(database.Connect, Without("one", "two"), Keep);
-        await database.CommitAsync(service.Outbox, Lessons.Sample("one", "a"), Lessons.Sample("two", "a"), Lessons.Sample("two", "b"), Lessons.Sample("known", "a"));
+        await database.CommitAsync(
+            service.Outbox,
+            Lessons.Sample("one", "a"),
+            Lessons.Sample("two", "a"),
+            Lessons.Sample("two", "b"),
+            Lessons.Sample("known", "a"));
         await database.UntilHandedOverAsync();
-        await Eventually.TrueAsync(() => sent.GetMeasurementSnapshot().Where(m => m.Tags["receipt"] is "no_subscription").Sum(m => m.Value) >= 3, "they are counted");
+        await Eventually.TrueAsync(
+            () => sent.GetMeasurementSnapshot().Where(m => m.Tags["receipt"] is "no_subscription").Sum(m => m.Value) >= 3,
+            "they are counted");
 
         await service.Outbox.ResendAsync(Yesterday);
-        Assert.EndsWith("two (2), one (1)", Assert.Single(service.Log.Collector.GetSnapshot(), line => line.Level == LogLevel.Warning).Message, StringComparison.Ordinal);
+        Assert.EndsWith(
+            "two (2), one (1)",
+            Assert.Single(service.Log.Collector.GetSnapshot(), line => line.Level == LogLevel.Warning).Message,
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -296,16 +318,23 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
             {
                 await using var connection = (NpgsqlConnection)database.Connect();
                 NpgsqlConnection.ClearPool(connection);
-                return await database.ReadAsync("SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_type = 'client backend'") is ["1"]
+                return await database.ReadAsync(
+                    "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_type = 'client backend'")
+                    is ["1"]
                     && await ReadStatisticAsync("n_tup_del") > 0;
             },
             "the statistics are complete");
         Assert.Equal(OutboxDatabase.BatchSize, await ReadStatisticAsync("n_tup_del"));
-        Assert.InRange(await ReadStatisticAsync("seq_tup_read + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes i WHERE i.relid = t.relid)"), 1_000, 10_000);
+        Assert.InRange(
+            await ReadStatisticAsync(
+                "seq_tup_read + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes i WHERE i.relid = t.relid)"),
+            1_000,
+            10_000);
         await database.ExecuteAsync("DROP TABLE lesson_outbox_kept");
 
         async Task<long> ReadStatisticAsync(string expression) => long.Parse(
-            (await database.ReadAsync($"SELECT {expression} FROM pg_stat_user_tables t WHERE relname = 'lesson_outbox_kept'"))[0], CultureInfo.InvariantCulture);
+            (await database.ReadAsync($"SELECT {expression} FROM pg_stat_user_tables t WHERE relname = 'lesson_outbox_kept'"))[0],
+            CultureInfo.InvariantCulture);
     }
 
     [Fact]
@@ -348,7 +377,9 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
         await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
         await Eventually.TrueAsync(
-            () => service.Log.Collector.GetSnapshot().Any(line => line.Message.Contains("CreateTableAsync", StringComparison.Ordinal) && line.Message.Contains("lesson_outbox_kept", StringComparison.Ordinal)),
+            () => service.Log.Collector.GetSnapshot().Any(
+                line => line.Message.Contains("CreateTableAsync", StringComparison.Ordinal)
+                    && line.Message.Contains("lesson_outbox_kept", StringComparison.Ordinal)),
             "the log names the table and the fix");
         await service.Outbox.CreateTableAsync();
         await database.UntilHandedOverAsync();
@@ -362,7 +393,8 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         Answer = e => subscriptions.Contains(e.SubscriptionId) ? new Rejected(e.SubscriptionId, e.EventId, RejectReason.NoSubscription, null, "") : null,
     };
 
-    private static string Literal(string kind, DateTimeOffset time) => (kind == ServiceDatabases.PostgreSql ? SqlDialect.PostgreSql : SqlDialect.Sqlite).Literal(time);
+    private static string Literal(string kind, DateTimeOffset time) =>
+        (kind == ServiceDatabases.PostgreSql ? SqlDialect.PostgreSql : SqlDialect.Sqlite).Literal(time);
 
     private static async Task<List<string>> ReadKeptAsync(ServiceDatabase database) =>
         await database.ReadAsync("SELECT concat(id, ' ', event_id, ' ', received_at) FROM lesson_outbox_kept ORDER BY id");

@@ -66,7 +66,11 @@ public sealed class ServiceCrashTests(ServiceDatabases databases, SharedNode sha
         using var folder = new TempFolder();
         string[] command = ["sample", "sender", "--contact-point", shared.Node.Address, "--subscription", "killed-1", "--outbox", folder.File];
         var printed = new List<string>();
-        using (var process = Process.Start(new ProcessStartInfo("dotnet", [typeof(Node).Assembly.Location, .. command, "--every", "00:00:00.002"]) { RedirectStandardOutput = true })!)
+        using (var process = Process.Start(
+            new ProcessStartInfo("dotnet", [typeof(Node).Assembly.Location, .. command, "--every", "00:00:00.002"])
+            {
+                RedirectStandardOutput = true
+            })!)
         {
             while (printed.Count < 100 && await process.StandardOutput.ReadLineAsync() is { } line)
             {

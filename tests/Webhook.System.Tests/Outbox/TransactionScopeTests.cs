@@ -57,7 +57,10 @@ public sealed class TransactionScopeTests(ServiceDatabases databases) : IClassFi
         }
 
         // xmin is the id of the transaction that wrote the row.
-        Assert.Equal(["3"], await database.ReadAsync("SELECT count(*) FROM (SELECT xmin::text AS x FROM attempts UNION ALL SELECT xmin::text FROM lesson_outbox) written GROUP BY x"));
+        Assert.Equal(
+            ["3"],
+            await database.ReadAsync(
+                "SELECT count(*) FROM (SELECT xmin::text AS x FROM attempts UNION ALL SELECT xmin::text FROM lesson_outbox) written GROUP BY x"));
     }
 
     [Fact]

@@ -11,7 +11,8 @@ public sealed class ComposeTests
 {
     private static readonly ComposeFile File = ComposeFile.Read();
 
-    private static IEnumerable<KeyValuePair<string, ComposeFile.Service>> Nodes => File.Services.Where(s => s.Key.StartsWith("node-", StringComparison.Ordinal));
+    private static IEnumerable<KeyValuePair<string, ComposeFile.Service>> Nodes =>
+        File.Services.Where(s => s.Key.StartsWith("node-", StringComparison.Ordinal));
 
     [Fact]
     public void Node_settings_are_valid_and_form_one_cluster()
@@ -58,10 +59,13 @@ public sealed class ComposeTests
     [Fact]
     public void Only_nodes_run_the_health_check_of_the_image()
     {
-        var image = JsonSerializer.Deserialize<string[]>(Regex.Match(Repository.Read("docker", "Dockerfile"), "(?m)^HEALTHCHECK .* CMD (.+)$").Groups[1].Value)!;
+        var image = JsonSerializer.Deserialize<string[]>(
+            Regex.Match(Repository.Read("docker", "Dockerfile"), "(?m)^HEALTHCHECK .* CMD (.+)$").Groups[1].Value)!;
         Assert.Empty(CommandLine.Create(new NodeHost()).Parse(image[2..]).Errors);
         Assert.All(Nodes, node => Assert.Equal(image.Prepend("CMD"), node.Value.Healthcheck!.Test));
-        Assert.All(File.Services.Where(s => s.Value.Image == Nodes.First().Value.Image).Except(Nodes), other => Assert.True(other.Value.Healthcheck is { Disable: true } or { Test: ["CMD", "dotnet", "--list-runtimes"] }));
+        Assert.All(
+            File.Services.Where(s => s.Value.Image == Nodes.First().Value.Image).Except(Nodes),
+            other => Assert.True(other.Value.Healthcheck is { Disable: true } or { Test: ["CMD", "dotnet", "--list-runtimes"] }));
     }
 
     /// <summary>In Compose 2, <c>up --wait</c> fails with "has no healthcheck configured" if a service disables its check.</summary>

@@ -45,7 +45,9 @@ public sealed class KubernetesTests : IDisposable
         var policy = Assert.Single(Objects.OfType<V1NetworkPolicy>()).Spec;
         Assert.Equal(Nodes.Spec.Selector.MatchLabels, policy.PodSelector.MatchLabels);
         var remoting = Assert.Single(policy.Ingress, rule => rule.Ports.Any(port => port.Port.Value == "remoting"));
-        Assert.Equal([Nodes.Spec.Selector.MatchLabels, new Dictionary<string, string> { ["webhook-sender"] = "true" }], remoting.FromProperty.Select(peer => peer.PodSelector.MatchLabels));
+        Assert.Equal(
+            [Nodes.Spec.Selector.MatchLabels, new Dictionary<string, string> { ["webhook-sender"] = "true" }],
+            remoting.FromProperty.Select(peer => peer.PodSelector.MatchLabels));
         Assert.All(policy.Ingress.SelectMany(rule => rule.Ports), port => PortOf(port.Port.Value));
     }
 
@@ -149,7 +151,9 @@ public sealed class KubernetesTests : IDisposable
         Assert.Null(job.Template.Metadata?.Labels);
         Assert.Equal(KubernetesYaml.Serialize(Pod.SecurityContext), KubernetesYaml.Serialize(pod.SecurityContext));
         Assert.Equal(KubernetesYaml.Serialize(Node.SecurityContext), KubernetesYaml.Serialize(container.SecurityContext));
-        Assert.Equal(Node.VolumeMounts.Select(m => (m.Name, m.MountPath)), container.VolumeMounts.Where(m => m.Name != "restore").Select(m => (m.Name, m.MountPath)));
+        Assert.Equal(
+            Node.VolumeMounts.Select(m => (m.Name, m.MountPath)),
+            container.VolumeMounts.Where(m => m.Name != "restore").Select(m => (m.Name, m.MountPath)));
         Assert.Equal(container.VolumeMounts.Select(m => m.Name), pod.Volumes.Select(v => v.Name));
         Assert.All(container.Env, variable => Assert.Equal(Node.Env.Single(e => e.Name == variable.Name).Value, variable.Value));
 
@@ -171,7 +175,9 @@ public sealed class KubernetesTests : IDisposable
     private Dictionary<string, string> EnvironmentOf(string pod)
     {
         using var authority = ShortKeys.Open(_folder.Path);
-        var given = Secret.StringData.Keys.ToDictionary(key => key, key => key.EndsWith("String", StringComparison.Ordinal) ? "Host=db;Database=webhook" : new string(key[^10], 64));
+        var given = Secret.StringData.Keys.ToDictionary(
+            key => key,
+            key => key.EndsWith("String", StringComparison.Ordinal) ? "Host=db;Database=webhook" : new string(key[^10], 64));
         foreach (var variable in Node.Env)
         {
             given[variable.Name] = variable.ValueFrom switch

@@ -53,11 +53,17 @@ public sealed partial class PrivateFileTests : IDisposable
 
     private static List<string> PrivateFiles()
     {
-        var texts = Manual.Pages.SelectMany(page => page.CodeIn("sh")).Concat(Directory.GetFiles(Repository.PathOf("docker", "kubernetes")).Select(File.ReadAllText));
+        var texts = Manual.Pages.SelectMany(page => page.CodeIn("sh"))
+            .Concat(Directory.GetFiles(Repository.PathOf("docker", "kubernetes")).Select(File.ReadAllText));
         var named = texts.SelectMany(text => PrivateFile().Matches(text)).Select(match => match.Groups["file"].Value)
             .Where(file => !IsShipped(file)).ToHashSet();
         Assert.Superset(new HashSet<string> { "docker/.env", "my-secret.yaml", "certificates/secrets.pfx", "subscriptions.json" }, named);
-        return [.. WorkingFolders.SelectMany(folder => named.Concat(Implied).Select(file => folder + file)).Append("src/Webhook.Cluster/appsettings.json").Distinct()];
+        return
+        [
+            .. WorkingFolders.SelectMany(folder => named.Concat(Implied).Select(file => folder + file))
+                .Append("src/Webhook.Cluster/appsettings.json")
+                .Distinct()
+        ];
 
         static bool IsShipped(string file) => file.StartsWith("docker/kubernetes/", StringComparison.Ordinal);
     }

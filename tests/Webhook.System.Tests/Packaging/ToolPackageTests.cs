@@ -25,7 +25,10 @@ public sealed class ToolPackageTests : IDisposable
         var manual = Repository.Read("docs", "cli.md");
         var function = manual.Split('\n').Single(line => line.StartsWith("_webhook()", StringComparison.Ordinal));
         var (code, output, error) = await CommandRunner.RunProgramAsync(
-            "bash", _folder.Path, "-c", $"PATH=$PWD:$PATH; {function}; COMP_LINE='webhook subscription li'; COMP_POINT=23; COMP_WORDS=(webhook subscription li); COMP_CWORD=2; _webhook; echo ${{COMPREPLY[@]}}");
+            "bash",
+            _folder.Path,
+            "-c",
+            $"PATH=$PWD:$PATH; {function}; COMP_LINE='webhook subscription li'; COMP_POINT=23; COMP_WORDS=(webhook subscription li); COMP_CWORD=2; _webhook; echo ${{COMPREPLY[@]}}");
         Assert.True(code == 0, error);
         Assert.Equal("link list", output.Trim());
     }

@@ -31,7 +31,11 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         await Task.WhenAll(nodes.Select(database => Task.Run(() => SchemaCreationService.CreateAsync(database, CancellationToken.None))));
         await using var connection = nodes[0].Connect();
         Assert.Equal(
-            ["journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch", "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe", "webhook_rejection_counts", "webhook_rejections", "webhook_subscriptions", "webhook_sweeps", "webhook_totals"],
+            [
+                "journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch",
+                "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe",
+                "webhook_rejection_counts", "webhook_rejections", "webhook_subscriptions", "webhook_sweeps", "webhook_totals"
+            ],
             (await connection.QueryToListAsync<string>("SHOW TABLES")).Order(StringComparer.Ordinal));
 
         var claims = await Task.WhenAll(nodes.Index().Select(
@@ -293,7 +297,8 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         // The MariaDB server has no certificate, and MySQL creates a self-signed one.
         await FailsAsync("TLS.*SSL Mode", own => own.SslMode = MySqlServer.IsMariaDb ? MySqlSslMode.Required : MySqlSslMode.VerifyFull);
         await using var connection = Open(_own.ConnectionString).Connect();
-        await connection.ExecuteAsync($"CREATE USER limited IDENTIFIED BY 'limited'; GRANT SELECT ON {new MySqlConnectionStringBuilder(_own.ConnectionString).Database}.* TO limited");
+        await connection.ExecuteAsync(
+            $"CREATE USER limited IDENTIFIED BY 'limited'; GRANT SELECT ON {new MySqlConnectionStringBuilder(_own.ConnectionString).Database}.* TO limited");
         await FailsAsync(
             "database migrate.*1142",
             own => (own.UserID, own.Password) = ("limited", "limited"));
@@ -324,7 +329,8 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
 
     private static Database Open(string connectionString) => Database.Open(DatabaseProvider.MySql, connectionString);
 
-    private static SubscriptionListRow Row(string id, string phase, int generation, long sequence, DateTimeOffset? due) => new(id, "example.com", phase, 1, 0, due, generation, sequence);
+    private static SubscriptionListRow Row(string id, string phase, int generation, long sequence, DateTimeOffset? due) =>
+        new(id, "example.com", phase, 1, 0, due, generation, sequence);
 
     private async Task FailsAsync(string expected, Action<MySqlConnectionStringBuilder> spoil)
     {

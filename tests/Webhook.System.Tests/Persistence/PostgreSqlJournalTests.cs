@@ -36,7 +36,10 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     public async Task Records_round_trip_in_order_within_bounds_and_skip_deleted_rows()
     {
         byte[] bytes = [0, 1, 255, 10];
-        var rows = Enumerable.Range(1, 10).Select(i => new SerializedRecord(i % 2 == 0 ? "a'\"é" : "b", i, 638_000_000_000_000_000 + i, bytes, "m1", 77, $"writer-{i}")).ToList();
+        var rows = Enumerable.Range(1, 10)
+            .Select(i => new SerializedRecord(
+                i % 2 == 0 ? "a'\"é" : "b", i, 638_000_000_000_000_000 + i, bytes, "m1", 77, $"writer-{i}"))
+            .ToList();
         await _table.InsertAsync(rows);
         Assert.Equal((10, 9, 0), (await HighestAsync("a'\"é"), await HighestAsync("b"), await HighestAsync("B")));
         var read = await ReadAsync("a'\"é", 3, 8, 100);
@@ -198,7 +201,8 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
 
     private static SerializedRecord Row(string id, long number) => new(id, number, 1, [1], "m", 1, "writer");
 
-    private static SubscriptionListRow Summary(string id, string phase, int generation, long sequence, DateTimeOffset? due) => new(id, "example.com", phase, 1, 0, due, generation, sequence);
+    private static SubscriptionListRow Summary(string id, string phase, int generation, long sequence, DateTimeOffset? due) =>
+        new(id, "example.com", phase, 1, 0, due, generation, sequence);
 
     private async Task<long> HighestAsync(string id) => (await _table.HighestAsync([id], CancellationToken.None))[id];
 

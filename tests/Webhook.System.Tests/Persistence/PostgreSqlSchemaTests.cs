@@ -21,7 +21,11 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
         await Task.WhenAll(nodes.Select(database => Task.Run(() => SchemaCreationService.CreateAsync(database, CancellationToken.None))));
         await using var connection = nodes[0].Connect();
         Assert.Equal(
-            ["journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch", "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe", "webhook_rejection_counts", "webhook_rejections", "webhook_subscriptions", "webhook_sweeps", "webhook_totals"],
+            [
+                "journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch",
+                "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe",
+                "webhook_rejection_counts", "webhook_rejections", "webhook_subscriptions", "webhook_sweeps", "webhook_totals"
+            ],
             (await connection.QueryToListAsync<string>("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public'")).Order(StringComparer.Ordinal));
         // The key that rejects a second writer of a subscription.
         Assert.Equal(
@@ -66,8 +70,11 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
         var owner = Open(own);
         await SchemaCreationService.CreateAsync(owner, CancellationToken.None);
         await using var connection = owner.Connect();
-        await connection.ExecuteAsync("CREATE ROLE limited LOGIN PASSWORD 'limited'; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO limited");
-        var limited = Database.Open(own.Provider, new NpgsqlConnectionStringBuilder(own.ConnectionString) { Username = "limited", Password = "limited" }.ToString());
+        await connection.ExecuteAsync(
+            "CREATE ROLE limited LOGIN PASSWORD 'limited'; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO limited");
+        var limited = Database.Open(
+            own.Provider,
+            new NpgsqlConnectionStringBuilder(own.ConnectionString) { Username = "limited", Password = "limited" }.ToString());
         await Assert.ThrowsAsync<PostgresException>(() => limited.EnsureAsync(new TableDefinition("another", _ => "id int")));
         await SchemaCreationService.CreateAsync(limited, CancellationToken.None);
     }

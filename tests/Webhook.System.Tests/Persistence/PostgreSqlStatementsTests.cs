@@ -105,7 +105,9 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
         await ExecuteAsync(administration, "LOCK TABLE journal IN EXCLUSIVE MODE");
         var write = _table.InsertAsync([Row("a", 1), Row("b", 1)]);
         await Eventually.TrueAsync(async () => await EndAsync("wait_event_type = 'Lock'") == 1, "the write waits");
-        await ExecuteAsync(administration, "INSERT INTO journal (persistence_id, sequence_number, created, message, identifier, writer_uuid, deleted) VALUES ('a', 1, 1, '', 1, 'other', false)");
+        await ExecuteAsync(
+            administration,
+            "INSERT INTO journal (persistence_id, sequence_number, created, message, identifier, writer_uuid, deleted) VALUES ('a', 1, 1, '', 1, 'other', false)");
         await transaction.CommitAsync();
         Assert.Equal(PostgresErrorCodes.UniqueViolation, (await Assert.ThrowsAsync<PostgresException>(() => write)).SqlState);
         Assert.Empty(await NumbersAsync("b"));
@@ -203,7 +205,9 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     private async Task<long> EndAsync(string condition, string function = "pg_terminate_backend")
     {
         await using var connection = await OpenAsync();
-        return (long)(await ExecuteAsync(connection, $"SELECT count({function}(pid)) FROM pg_stat_activity WHERE application_name = 'webhook' AND {condition}"))!;
+        return (long)(await ExecuteAsync(
+            connection,
+            $"SELECT count({function}(pid)) FROM pg_stat_activity WHERE application_name = 'webhook' AND {condition}"))!;
     }
 
     private async Task SetAsync(string setting, string value)

@@ -33,7 +33,9 @@ public sealed class SilentHostTests
         var replaced = database.PrimaryReplaced;
 
         servers.SilencePrimary();
-        var waiting = database.RetryWriteAsync(_ => database.TransactAsync(connection => connection.ExecuteAsync("INSERT INTO numbers VALUES (2)"), default), default);
+        var waiting = database.RetryWriteAsync(
+            _ => database.TransactAsync(connection => connection.ExecuteAsync("INSERT INTO numbers VALUES (2)"), default),
+            default);
         var refusal = await Assert.ThrowsAnyAsync<DbException>(() => Open(links.BothHosts, "Application Name=early", connectTimeout: 5).OpenAsync());
         Assert.Contains("primary", DatabaseFault.Describe(refusal), StringComparison.Ordinal);
         await servers.PromoteAsync();

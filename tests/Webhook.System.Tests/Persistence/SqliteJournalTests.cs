@@ -33,7 +33,8 @@ public sealed class SqliteJournalTests : IDisposable
         {
             using var connection = second.Database.OpenSqlite();
             using var command = connection.CreateCommand();
-            command.CommandText = $"SELECT COUNT(DISTINCT writer_uuid) FROM journal WHERE persistence_id = 'subscription-7' AND sequence_number BETWEEN {numbers}";
+            command.CommandText =
+                $"SELECT COUNT(DISTINCT writer_uuid) FROM journal WHERE persistence_id = 'subscription-7' AND sequence_number BETWEEN {numbers}";
             return (long)command.ExecuteScalar()!;
         }
     }

@@ -22,9 +22,17 @@ public sealed class TwoRolesTests(SharedPostgres postgres) : IClassFixture<Share
         await using (var early = new LocalNode(new NodeSetup { Database = node }))
         {
             var starting = early.StartAsync();
-            await Eventually.TrueAsync(() => early.Output.Contains("permission denied for schema public", StringComparison.Ordinal), "the log names the missing privilege");
+            await Eventually.TrueAsync(
+                () => early.Output.Contains("permission denied for schema public", StringComparison.Ordinal),
+                "the log names the missing privilege");
 
-            string[] migration = ["database", "migrate", $"--Webhook:Persistence:Provider={DatabaseProvider.PostgreSql}", $"--Webhook:Persistence:ConnectionString={As("webhook_owner", "first-secret").ConnectionString}"];
+            string[] migration =
+            [
+                "database",
+                "migrate",
+                $"--Webhook:Persistence:Provider={DatabaseProvider.PostgreSql}",
+                $"--Webhook:Persistence:ConnectionString={As("webhook_owner", "first-secret").ConnectionString}"
+            ];
             var (code, output, error) = await CommandRunner.RunAsync(migration);
             Assert.Equal((0, ""), (code, error));
             Assert.Contains("tables", output, StringComparison.OrdinalIgnoreCase);

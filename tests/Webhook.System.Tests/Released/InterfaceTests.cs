@@ -38,9 +38,13 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
             // "event send <file> [options]"; what stands behind the options is no argument of the command's own.
             var arguments = released[2].Split(" [options]")[0].Split(' ').Where(word => word.Contains('<', StringComparison.Ordinal)).ToList();
             // Before 0.6.0, event commands required --subscription, which takes the place of the leading argument.
-            var current = commands[^1].Arguments.SkipWhile(a => a.Name == "subscription" && !released[2].Contains("<subscription>", StringComparison.Ordinal)).ToList();
+            var current = commands[^1].Arguments
+                .SkipWhile(a => a.Name == "subscription" && !released[2].Contains("<subscription>", StringComparison.Ordinal))
+                .ToList();
             Assert.Equal(arguments.Select(word => word.Trim('[', '<', '>', '.', ']')), current.Take(arguments.Count).Select(a => a.Name));
-            Assert.All(current.Take(arguments.Count).Where((_, i) => arguments[i].StartsWith('[')), optional => Assert.Equal(0, optional.Arity.MinimumNumberOfValues));
+            Assert.All(
+                current.Take(arguments.Count).Where((_, i) => arguments[i].StartsWith('[')),
+                optional => Assert.Equal(0, optional.Arity.MinimumNumberOfValues));
             Assert.All(current.Skip(arguments.Count), added => Assert.Equal(0, added.Arity.MinimumNumberOfValues));
         });
     }
@@ -49,12 +53,21 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
     [EachReleased]
     public void Every_released_setting_is_still_read(string version)
     {
-        var settings = new ReleasedState(version).Lines("settings.txt").Select(line => line.Split('=', 2)).ToLookup(words => words.Length == 2, words => KeyValuePair.Create($"Webhook:{words[0]}", words.ElementAtOrDefault(1)));
+        var settings = new ReleasedState(version).Lines("settings.txt")
+            .Select(line => line.Split('=', 2))
+            .ToLookup(
+                words => words.Length == 2,
+                words => KeyValuePair.Create($"Webhook:{words[0]}", words.ElementAtOrDefault(1)));
         Assert.Empty(Read(settings[true]).Errors);
         // Those without an example want a file or exclude another: they are known by their names.
-        Assert.All(settings[false], setting => Assert.DoesNotContain(Read([KeyValuePair.Create(setting.Key, (string?)"")]).Errors, fault => fault.Contains("is unknown", StringComparison.Ordinal)));
+        Assert.All(
+            settings[false],
+            setting => Assert.DoesNotContain(
+                Read([KeyValuePair.Create(setting.Key, (string?)"")]).Errors,
+                fault => fault.Contains("is unknown", StringComparison.Ordinal)));
 
-        static OptionsResult Read(IEnumerable<KeyValuePair<string, string?>> given) => OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build());
+        static OptionsResult Read(IEnumerable<KeyValuePair<string, string?>> given) =>
+            OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build());
     }
 
     [Theory]
@@ -80,13 +93,20 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
             var (folder, manifest) = (Path.GetDirectoryName(format[1]), Path.GetFileNameWithoutExtension(format[1]).Split('-')[0]);
             var golden = File.ReadAllBytes(Repository.PathOf("tests", "Webhook.Tests", "Golden", format[1]));
             Assert.Equal(format[0], Convert.ToHexStringLower(SHA256.HashData(golden)));
-            Assert.NotNull((folder switch { "journal" => JournalRecords.Table, "cluster" => ClusterRecords.Table, _ => MessagesSerializer.Table }).Read(golden, manifest));
+            Assert.NotNull((folder switch
+            {
+                "journal" => JournalRecords.Table,
+                "cluster" => ClusterRecords.Table,
+                _ => MessagesSerializer.Table
+            }).Read(golden, manifest));
         });
 
     /// <summary>Commands that do something, each with those above it.</summary>
-    private static IEnumerable<(string Path, IReadOnlyList<Command> Commands)> Leaves(IReadOnlyList<Command> commands, string path) => commands[^1].Subcommands.Count == 0
-        ? [(path.Trim(), commands)]
-        : commands[^1].Subcommands.SelectMany(sub => Leaves([.. commands, sub], $"{path} {sub.Name}"));
+    private static IEnumerable<(string Path, IReadOnlyList<Command> Commands)> Leaves(
+        IReadOnlyList<Command> commands, string path) =>
+        commands[^1].Subcommands.Count == 0
+            ? [(path.Trim(), commands)]
+            : commands[^1].Subcommands.SelectMany(sub => Leaves([.. commands, sub], $"{path} {sub.Name}"));
 
     /// <summary>Name and type as the exporter writes them.</summary>
     private static string PrometheusLineOf(Instrument instrument)

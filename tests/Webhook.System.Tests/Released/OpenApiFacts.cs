@@ -69,13 +69,16 @@ internal static class OpenApiFacts
             }
         }
 
-        foreach (var part in new[] { "oneOf", "anyOf", "allOf" }.SelectMany(name => Items(schema, name)).Concat(schema.TryGetProperty("items", out var items) ? [items] : []))
+        foreach (var part in new[] { "oneOf", "anyOf", "allOf" }
+            .SelectMany(name => Items(schema, name))
+            .Concat(schema.TryGetProperty("items", out var items) ? [items] : []))
         {
             AddSchema(facts, document, begin, part, depth + 1);
         }
     }
 
-    private static JsonElement.ArrayEnumerator Items(JsonElement element, string name) => element.TryGetProperty(name, out var array) ? array.EnumerateArray() : default;
+    private static JsonElement.ArrayEnumerator Items(JsonElement element, string name) =>
+        element.TryGetProperty(name, out var array) ? array.EnumerateArray() : default;
 
     private static JsonElement Resolve(JsonElement document, JsonElement element)
     {

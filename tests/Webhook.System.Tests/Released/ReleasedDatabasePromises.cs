@@ -26,7 +26,9 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
     {
         var subscriptions = contents.GetProperty("subscriptions");
         await node.Services.GetServices<IHostedService>().OfType<SubscriptionListBackfill>().Single().RunAsync(CancellationToken.None);
-        await Eventually.TrueAsync(async () => await ReasonsAsync(node) is { Count: > 0 } reasons && reasons.All(reason => reason is not null), "the list says why subscriptions are suspended");
+        await Eventually.TrueAsync(
+            async () => await ReasonsAsync(node) is { Count: > 0 } reasons && reasons.All(reason => reason is not null),
+            "the list says why subscriptions are suspended");
         // The operators' subscription is told at once what waited for it in the others, so it holds more than is listed.
         Assert.Empty(Undelivered(subscriptions, Operators).Except(await ListAsync(node, Operators, "undelivered")));
         foreach (var (id, listed) in OfCustomers(subscriptions))
@@ -52,7 +54,9 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
         var subscriptions = contents.GetProperty("subscriptions");
         foreach (var (id, listed) in OfCustomers(subscriptions).Where(s => s.Listed.GetProperty("view").GetProperty("phase").GetString() != "Cancelled"))
         {
-            foreach (var eventId in listed.GetProperty("events").EnumerateObject().SelectMany(state => state.Value.EnumerateArray()).Select(e => e.GetString()!))
+            foreach (var eventId in listed.GetProperty("events").EnumerateObject()
+                .SelectMany(state => state.Value.EnumerateArray())
+                .Select(e => e.GetString()!))
             {
                 var payload = Encoding.UTF8.GetString(released.EventOf(id, eventId).Payload.Span);
                 var receipt = await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", payload, eventId);
@@ -77,7 +81,10 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
             var usesOAuth = view.TryGetProperty("oauth", out var oauth);
             if (usesOAuth)
             {
-                await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(new { oauth = new { token_url = tokenServer.UrlOf(id) } }));
+                await node.OkAsync(
+                    HttpMethod.Put,
+                    $"/v1/subscriptions/{id}",
+                    JsonSerializer.Serialize(new { oauth = new { token_url = tokenServer.UrlOf(id) } }));
             }
 
             // Creates the cancelled one again, which goes on with what it holds, and changes the others.
@@ -90,7 +97,12 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
             var transformation = view.TryGetProperty("transformation", out var expression) ? expression.GetString() : null;
             if (listed.TryGetProperty("statement", out var statement))
             {
-                Assert.All(events, e => Assert.Contains($"\n{e.Headers["webhook-sequence"]},\"=\"\"{e.WebhookId}\"\"\",", statement.GetString(), StringComparison.Ordinal));
+                Assert.All(
+                    events,
+                    e => Assert.Contains(
+                        $"\n{e.Headers["webhook-sequence"]},\"=\"\"{e.WebhookId}\"\"\",",
+                        statement.GetString(),
+                        StringComparison.Ordinal));
             }
             else
             {
@@ -122,14 +134,17 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
         }
 
         await node.CreateAsync(Operators, endpoint.Url);
-        await Eventually.TrueAsync(() => Undelivered(subscriptions, Operators).All(id => endpoint.All.Any(post => post.WebhookId == id)), "operators get what waited for them");
+        await Eventually.TrueAsync(
+            () => Undelivered(subscriptions, Operators).All(id => endpoint.All.Any(post => post.WebhookId == id)),
+            "operators get what waited for them");
     }
 
     public async Task Delivery_statements_keep_every_line_that_the_released_version_returned()
     {
         foreach (var subscription in contents.GetProperty("subscriptions").EnumerateObject())
         {
-            var csv = await node.Http.GetByteArrayAsync(new Uri($"/v1/subscriptions/{subscription.Name}/statement?since=2026-01-01T00:00:00Z", UriKind.Relative));
+            var csv = await node.Http.GetByteArrayAsync(
+                new Uri($"/v1/subscriptions/{subscription.Name}/statement?since=2026-01-01T00:00:00Z", UriKind.Relative));
             var lines = Encoding.UTF8.GetString(csv).Split("\r\n");
             // There may be more: 0.5.0 wrongly omitted some events.
             Assert.All(subscription.Value.GetProperty("statement").GetString()!.Split("\r\n"), line => Assert.Single(lines, today => today == line));
@@ -156,14 +171,20 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
     {
         // The dropped event had the sequence number 3.
         await node.SendAsync("paths", "v-4");
-        Assert.Contains("\n4,\"=\"\"v-4", await node.Http.GetStringAsync(new Uri("/v1/subscriptions/paths/statement?since=2026-01-01T00:00:00Z", UriKind.Relative)), StringComparison.Ordinal);
+        Assert.Contains(
+            "\n4,\"=\"\"v-4",
+            await node.Http.GetStringAsync(
+                new Uri("/v1/subscriptions/paths/statement?since=2026-01-01T00:00:00Z", UriKind.Relative)),
+            StringComparison.Ordinal);
     }
 
     public async Task Checkpoints_are_kept_a_rejected_learner_is_found_and_an_erased_learner_stays_erased()
     {
         const string Rejected = "learner998@example.com";
         var checkpoint = (await node.GetAsync("/v1/outboxes/lessons-1/checkpoint")).GetProperty("checkpoint");
-        Assert.Equal(contents.GetProperty("about").GetProperty("checkpoint_of_lessons-1").GetDateTimeOffset(), checkpoint.GetProperty("time").GetDateTimeOffset());
+        Assert.Equal(
+            contents.GetProperty("about").GetProperty("checkpoint_of_lessons-1").GetDateTimeOffset(),
+            checkpoint.GetProperty("time").GetDateTimeOffset());
 
         var listed = contents.GetProperty("subscriptions").GetProperty("found").GetProperty(Rejected);
         Assert.Equal(listed.EnumerateArray().Select(Describe), (await FindAsync(Rejected)).Select(Describe));
@@ -173,7 +194,8 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
         Assert.Equal(HttpStatusCode.NotFound, (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/found/events/f-3")).Status);
         Assert.Contains(await FindAsync("learner199@example.com"), found => Fields(found, "subscription", "event_id", "number") == "found f-4 3");
 
-        static string Describe(JsonElement found) => $"{Fields(found, "subscription", "event_id", "state", "at", "path")} {Rejection(found.GetProperty("rejection"))}";
+        static string Describe(JsonElement found) =>
+            $"{Fields(found, "subscription", "event_id", "state", "at", "path")} {Rejection(found.GetProperty("rejection"))}";
 
         Task<List<JsonElement>> FindAsync(string email) => SearchAsync(node, email, since: "2026-01-01T00:00:00Z");
     }
@@ -195,7 +217,10 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
         Assert.Equal(certificates.GetProperty("client_certificate").GetString(), mutual.GetProperty("client_certificate").GetProperty("pem").GetString());
 
         var rejections = (await node.GetAsync("/v1/subscriptions/resolved/rejections")).GetProperty("rejections").EnumerateArray();
-        Assert.Equal("j-1", Assert.Single(rejections, r => r.TryGetProperty("resolved", out var resolved) && resolved.GetBoolean()).GetProperty("event_id").GetString());
+        Assert.Equal(
+            "j-1",
+            Assert.Single(rejections, r => r.TryGetProperty("resolved", out var resolved) && resolved.GetBoolean())
+                .GetProperty("event_id").GetString());
     }
 
     public async Task Retired_outbox_stays_retired()
@@ -273,7 +298,10 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
 
     /// <summary>Why the suspended subscriptions are so, as the list has it.</summary>
     private static async Task<List<string?>> ReasonsAsync(ApiNode node) =>
-        [.. (await node.GetAsync("/v1/subscriptions?phase=Suspended")).GetProperty("subscriptions").EnumerateArray().Select(row => row.GetProperty("last_error").GetString())];
+    [
+        .. (await node.GetAsync("/v1/subscriptions?phase=Suspended")).GetProperty("subscriptions").EnumerateArray()
+            .Select(row => row.GetProperty("last_error").GetString())
+    ];
 
     private static async Task<List<string>> ListAsync(ApiNode node, string id, string state)
     {
@@ -316,7 +344,8 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
 
     private static string Line(string id, string what, IEnumerable<string> events) => $"{id} {what}: {string.Join(' ', events)}";
 
-    private static List<string> Undelivered(JsonElement subscriptions, string id) => Texts(subscriptions.GetProperty(id).GetProperty("events").GetProperty("undelivered"));
+    private static List<string> Undelivered(JsonElement subscriptions, string id) =>
+        Texts(subscriptions.GetProperty(id).GetProperty("events").GetProperty("undelivered"));
 
     private static List<string> Texts(JsonElement array) => [.. array.EnumerateArray().Select(e => e.GetString()!)];
 }

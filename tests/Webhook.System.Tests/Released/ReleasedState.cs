@@ -78,7 +78,10 @@ internal sealed record ReleasedState(string Version)
             .Replace("Müller-0 ", $"Müller-{number} ", StringComparison.Ordinal)
             .Replace("learner0@", $"learner{number}@", StringComparison.Ordinal)
             .Replace("\"retake_score\": 0", $"\"retake_score\": {number % 101}", StringComparison.Ordinal)
-            .Replace("\"score_percent\"", subscription == "paths" ? "\"score\": 0.875, \"via_path_id\": \"20\", \"score_percent\"" : "\"score_percent\"", StringComparison.Ordinal)
+            .Replace(
+                "\"score_percent\"",
+                subscription == "paths" ? "\"score\": 0.875, \"via_path_id\": \"20\", \"score_percent\"" : "\"score_percent\"",
+                StringComparison.Ordinal)
             // Their endpoint refused this title.
             .Replace("Fire Safety", eventId is "p-2" or "r-1" ? "Refuse me" : "Fire Safety", StringComparison.Ordinal)
             // The filter left this title out.

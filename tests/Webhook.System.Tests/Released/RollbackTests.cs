@@ -28,7 +28,9 @@ public sealed class RollbackTests
         var database = await EmptyDatabase.CreateAsync(provider, folder);
         await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.Subscription switch { "failing" => 500, "refusing" => 422, _ => 200 });
         // The long interval keeps retries from changing the states that are compared.
-        var setups = Enumerable.Range(0, count).Select(_ => new NodeSetup { Database = database, Settings = ["--Webhook:Delivery:Interval=01:00:00"] }).ToList();
+        var setups = Enumerable.Range(0, count)
+            .Select(_ => new NodeSetup { Database = database, Settings = ["--Webhook:Delivery:Interval=01:00:00"] })
+            .ToList();
         var contactPoints = setups.ConvertAll(setup => setup.ContactPoint);
         setups = setups.ConvertAll(setup => count == 1 ? setup : setup with { SeedNodes = contactPoints });
         var current = setups.ConvertAll(setup => new LocalNode(setup));
@@ -146,10 +148,23 @@ public sealed class RollbackTests
             await node.CreateSubscriptionAsync(id, endpoint.UrlOf(id), authorization: Token);
         }
 
-        await PutAsync("paused", new { callback_url = endpoint.UrlOf("paused"), headers = new Dictionary<string, string> { ["X-Api-Key"] = "their-key" }, contact_email = "it@example.com" });
+        await PutAsync(
+            "paused",
+            new
+            {
+                callback_url = endpoint.UrlOf("paused"),
+                headers = new Dictionary<string, string> { ["X-Api-Key"] = "their-key" },
+                contact_email = "it@example.com"
+            });
         // Works on the sample, and fails on an event without a score.
         await PutAsync("transformed", new { callback_url = endpoint.UrlOf("transformed"), transformation = "{score: abs(score_percent)}" });
-        await PutAsync("oauth", new { callback_url = endpoint.UrlOf("oauth"), oauth = new { token_url = endpoint.UrlOf("failing"), client_id = "id", client_secret = "value" } });
+        await PutAsync(
+            "oauth",
+            new
+            {
+                callback_url = endpoint.UrlOf("oauth"),
+                oauth = new { token_url = endpoint.UrlOf("failing"), client_id = "id", client_secret = "value" }
+            });
         await PostAsync(node, "subscriptions/paused/secret");
         await PostAsync(node, "subscriptions/paused/pause");
         await PostAsync(node, "subscriptions/cancelled/pause");

@@ -128,7 +128,10 @@ public sealed class ApiKeyTests(SharedNode shared) : IClassFixture<SharedNode>
         await node.CreateAsync("cluster-1", "https://example.com/hook");
         var cluster = await node.GetAsync("/v1/cluster");
         var member = Assert.Single(cluster.GetProperty("members").EnumerateArray());
-        Assert.Equal(("Up", true, true), (member.GetProperty("status").GetString(), member.GetProperty("reachable").GetBoolean(), member.GetProperty("leader").GetBoolean()));
+        Assert.Equal(
+            ("Up", true, true),
+            (member.GetProperty("status").GetString(), member.GetProperty("reachable").GetBoolean(),
+                member.GetProperty("leader").GetBoolean()));
         Assert.Equal("web", member.GetProperty("roles")[0].GetString());
         var region = Assert.Single(cluster.GetProperty("regions").EnumerateArray());
         Assert.Equal(1, region.GetProperty("entities").GetInt32());

@@ -118,7 +118,10 @@ public sealed class ApiLimitTests(SharedNode shared) : IClassFixture<SharedNode>
     public async Task Blocked_URL_is_accepted_with_a_warning()
     {
         var node = shared.Node;
-        Assert.Contains("169.254.169.254", (await node.CreateAsync("warned-1", "https://169.254.169.254/")).GetProperty("warning").GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "169.254.169.254",
+            (await node.CreateAsync("warned-1", "https://169.254.169.254/")).GetProperty("warning").GetString(),
+            StringComparison.Ordinal);
         Assert.False((await node.CreateAsync("warned-1", "https://example.com/")).TryGetProperty("warning", out _));
     }
 
@@ -136,7 +139,8 @@ public sealed class ApiLimitTests(SharedNode shared) : IClassFixture<SharedNode>
         return await node.Http.SendAsync(request);
     }
 
-    private static DefaultHttpContext Caller(string key) => new() { User = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, key)], "Bearer")) };
+    private static DefaultHttpContext Caller(string key) =>
+        new() { User = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Name, key)], "Bearer")) };
 
     private static DefaultHttpContext Stranger(string address)
     {

@@ -57,7 +57,10 @@ public sealed class AuditLogTests
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/a/replay", """{"since":"2026-01-01T00:00:00Z","dry_run":true}""");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/a/events/event-1");
         await node.OkAsync(HttpMethod.Post, "/v1/erasures", """{"email":"nobody@example.com"}""");
-        await Eventually.TrueAsync(async () => Words(await node.GetAsync("/v1/audit?limit=1")) is ["ops: erase a learner () events: 0, subscriptions: 0"], "all is written");
+        await Eventually.TrueAsync(
+            async () =>
+                Words(await node.GetAsync("/v1/audit?limit=1")) is ["ops: erase a learner () events: 0, subscriptions: 0"],
+            "all is written");
 
         var newest = await node.GetAsync("/v1/audit?limit=3");
         Assert.Equal(["ops: erase a learner () events: 0, subscriptions: 0", "ops: drop (a) event-1", "ops: pause (a) "], Words(newest));
@@ -132,7 +135,10 @@ public sealed class AuditLogTests
 
     /// <summary>Each as <c>key: change (subscription) detail</c>.</summary>
     private static List<string> Words(JsonElement list) =>
-        [.. list.GetProperty("changes").EnumerateArray().Select(c => $"{c.GetProperty("by")}: {c.GetProperty("change")} ({c.GetProperty("subscription")}) {c.GetProperty("detail")}")];
+    [
+        .. list.GetProperty("changes").EnumerateArray().Select(c =>
+            $"{c.GetProperty("by")}: {c.GetProperty("change")} ({c.GetProperty("subscription")}) {c.GetProperty("detail")}")
+    ];
 
     private static async Task ExecuteAsync(Database database, string statement)
     {

@@ -23,7 +23,8 @@ public sealed class RedactionTests : IDisposable
     public async Task Hundreds_of_mixed_operations_and_failures_show_no_secret_anywhere()
     {
         var echoes = 0;
-        await using var endpoint = new RawEndpoint((stream, stop) => stream.WriteAsync(Encoding.UTF8.GetBytes(Echo(Interlocked.Increment(ref echoes))), stop).AsTask());
+        await using var endpoint = new RawEndpoint(
+            (stream, stop) => stream.WriteAsync(Encoding.UTF8.GetBytes(Echo(Interlocked.Increment(ref echoes))), stop).AsTask());
         var log = Path.Combine(_logs.Path, "output.log");
         using var node = new NodeProcess(new NodeSetup
         {
@@ -62,7 +63,14 @@ public sealed class RedactionTests : IDisposable
         var path = $"/v1/subscriptions/planted-{_random.Next(Subscriptions)}";
         using var request = _random.Next(16) switch
         {
-            0 or 1 => Put(path, new { callback_url = endpoint, authorization = PlantedSecrets.Authorization(++_planted), secret = PlantedSecrets.SigningSecret(_planted) }),
+            0 or 1 => Put(
+                path,
+                new
+                {
+                    callback_url = endpoint,
+                    authorization = PlantedSecrets.Authorization(++_planted),
+                    secret = PlantedSecrets.SigningSecret(_planted)
+                }),
             2 => Put(path, new { authorization = $"{PlantedSecrets.Authorization(++_planted)}\r\nX: 1" }),
             3 => Put(path, new { secret = PlantedSecrets.SigningSecret(++_planted)["whsec_".Length..] }),
             4 => Put(path, new { callback_url = $"http://{PlantedSecrets.ApiKey("user")}:{PlantedSecrets.ApiKey("word")}@127.0.0.1/" }),

@@ -29,7 +29,15 @@ public sealed class SecretsAtRestTests
         var log = Path.Combine(logs.Path, "output.log");
         using var node = new NodeProcess(new NodeSetup { Settings = ["--Webhook:Delivery:Interval=00:00:00.5"], LogFile = log, LogLevel = "Trace" });
         await node.StartAsync();
-        await PutAsync(node, new { callback_url = endpoint.Url, authorization = Authorization, secret = FirstKey, headers = new Dictionary<string, string> { ["X-Api-Key"] = HeaderValue } });
+        await PutAsync(
+            node,
+            new
+            {
+                callback_url = endpoint.Url,
+                authorization = Authorization,
+                secret = FirstKey,
+                headers = new Dictionary<string, string> { ["X-Api-Key"] = HeaderValue }
+            });
         await PutAsync(node, new { secret = SecondKey, authorization = Authorization });
         Assert.Equal(HttpStatusCode.UnprocessableEntity, await TryPutAsync(node, new { authorization = $"{Authorization}\n{Authorization}" }));
         await Parallel.ForAsync(1, Events, async (i, _) => await SendAsync(node, $"event-{i}"));

@@ -22,11 +22,15 @@ public sealed class FailoverRepairTests
         await node.SendAsync(Id, "lost");
         var database = node.Services.GetRequiredService<Database>();
         var heartbeats = new HashSet<long>();
-        await Eventually.TrueAsync(async () => heartbeats.Add(await ReadAsync("SELECT max(seen_at) FROM webhook_members")) && heartbeats.Count == 2, "a heartbeat");
+        await Eventually.TrueAsync(
+            async () => heartbeats.Add(await ReadAsync("SELECT max(seen_at) FROM webhook_members")) && heartbeats.Count == 2,
+            "a heartbeat");
 
         await database.WriteAsync(connection => connection.ExecuteAsync(
             $"DELETE FROM journal WHERE persistence_id = 'subscription-{Id}'; UPDATE webhook_members SET seen_at = seen_at - 60000"));
-        await Eventually.TrueAsync(async () => await ReadAsync($"SELECT count(*) FROM journal WHERE persistence_id = 'subscription-{Id}'") > 0, "the records are back");
+        await Eventually.TrueAsync(
+            async () => await ReadAsync($"SELECT count(*) FROM journal WHERE persistence_id = 'subscription-{Id}'") > 0,
+            "the records are back");
         var stopped = node.Services.GetRequiredService<StoppedActors>();
         await Eventually.TrueAsync(() => stopped is { Rounds.Current: 1, IsRepairing: false }, "the repair has ended");
 

@@ -38,9 +38,13 @@ public sealed class MetricsEndpointTests
         [
             "webhook_events_accepted_total 1", "webhook_events_duplicate_total 1", "webhook_events_rejected_total{reason=\"invalid\"} 1",
             "webhook_events_rejected_total{reason=\"no_subscription\"} 1", "webhook_events_relayed_total 0", "webhook_attempts_total{outcome=\"delivered\"} 1",
-            "webhook_attempt_duration_seconds_count{outcome=\"delivered\"} 1", "webhook_attempt_lateness_seconds_count 1", "webhook_delivery_latency_seconds_count 1",
-            "webhook_undelivered 0", "webhook_parked 0", "webhook_subscriptions{phase=\"idle\"} 1", "webhook_subscriptions{phase=\"suspended\"} 0", "webhook_in_flight 0",
-            "webhook_in_line 0", "webhook_subscriptions_woken_total 0", "webhook_summary_lag_seconds 0", "webhook_log_dropped_total 0", "webhook_cluster_members 1", "webhook_cluster_unreachable 0",
+            "webhook_attempt_duration_seconds_count{outcome=\"delivered\"} 1",
+            "webhook_attempt_lateness_seconds_count 1",
+            "webhook_delivery_latency_seconds_count 1",
+            "webhook_undelivered 0", "webhook_parked 0", "webhook_subscriptions{phase=\"idle\"} 1",
+            "webhook_subscriptions{phase=\"suspended\"} 0", "webhook_in_flight 0",
+            "webhook_in_line 0", "webhook_subscriptions_woken_total 0", "webhook_summary_lag_seconds 0",
+            "webhook_log_dropped_total 0", "webhook_cluster_members 1", "webhook_cluster_unreachable 0",
             "webhook_subscriptions_problems{kind=\"rejected\"} 1", "webhook_subscriptions_problems{kind=\"filter_fails\"} 0",
             "webhook_health{check=\"journal\"} 1", "webhook_health{check=\"member\"} 1", "webhook_node_start_time_seconds",
         ];

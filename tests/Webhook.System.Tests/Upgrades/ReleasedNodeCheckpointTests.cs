@@ -7,7 +7,8 @@ using Webhook.Tests.Released;
 
 namespace Webhook.Tests.Upgrades;
 
-public sealed class ReleasedNodeCheckpointTests(SharedPostgres postgres, ServiceDatabases databases) : IClassFixture<SharedPostgres>, IClassFixture<ServiceDatabases>
+public sealed class ReleasedNodeCheckpointTests(SharedPostgres postgres, ServiceDatabases databases)
+    : IClassFixture<SharedPostgres>, IClassFixture<ServiceDatabases>
 {
     private const string Id = "customer-1";
 

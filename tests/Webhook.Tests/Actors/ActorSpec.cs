@@ -109,7 +109,10 @@ public abstract class ActorSpec : TestKit
     protected IActorRef StartSubscription(int maxInFlight = 1)
     {
         var actor = StartActor();
-        actor.Tell(new PutSubscription(Id, SettingsChange.None with { CallbackUrl = "http://endpoint.test/hook", MaxInFlight = maxInFlight }, false), TestActor);
+        actor.Tell(
+            new PutSubscription(
+                Id, SettingsChange.None with { CallbackUrl = "http://endpoint.test/hook", MaxInFlight = maxInFlight }, false),
+            TestActor);
         ExpectMsg<SubscriptionStored>();
         return actor;
     }

@@ -34,7 +34,8 @@ public sealed class EntityIdsTests(SharedNode shared) : IClassFixture<SharedNode
         // An older node may have issued an invitation, or may forward a request.
         var change = SettingsChange.None with { CallbackUrl = Url };
         var invited = await _node.Services.GetRequiredService<SettingsWriter>().StoreAsync(new AcceptInvitation(Store, change), CancellationToken.None);
-        var forwarded = await _node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new PutSubscription(Store, change, null), CancellationToken.None);
+        var forwarded = await _node.Services.GetRequiredService<SubscriptionClient>()
+            .AskAsync(new PutSubscription(Store, change, null), CancellationToken.None);
         Assert.All([invited.Rejection, forwarded.Rejection], rejection => Assert.Equal((CommandError.Invalid, "id"), (rejection!.Reason, rejection.Field)));
     }
 

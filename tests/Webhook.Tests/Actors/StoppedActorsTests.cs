@@ -38,7 +38,11 @@ public class StoppedActorsTests
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.Finish("a", End.Broken);
-        var plan = DeliveryPlanner.Next(subscription.Durable, subscription.Durable, InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }, TestSubscription.Epoch.AddSeconds(3));
+        var plan = DeliveryPlanner.Next(
+            subscription.Durable,
+            subscription.Durable,
+            InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds },
+            TestSubscription.Epoch.AddSeconds(3));
         Assert.Equal(subscription.Durable.Retry!.Wait, plan.NextRetry);
         Assert.Empty(plan.Start);
     }
@@ -47,7 +51,10 @@ public class StoppedActorsTests
     public void A_subscription_that_holds_nothing_does_not_wait_for_anything()
     {
         var state = TestSubscription.Active().Durable;
-        Assert.Same(DeliveryPlan.Nothing, DeliveryPlanner.Next(state, state, InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }, TestSubscription.Epoch));
+        Assert.Same(
+            DeliveryPlan.Nothing,
+            DeliveryPlanner.Next(
+                state, state, InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }, TestSubscription.Epoch));
     }
 
     [Fact]

@@ -58,7 +58,9 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
         using var folder = new TempFolder();
         // By default, the killed member would be evicted a few seconds after it becomes unreachable.
         await using var first = await ApiNode.StartAsync(folder, "--Webhook:Cluster:StableAfter=00:02:00");
-        using var second = new NodeProcess($"--Webhook:Cluster:SeedNodes:0={first.Address}", $"--Webhook:Persistence:ConnectionString=Data Source={folder.File}");
+        using var second = new NodeProcess(
+            $"--Webhook:Cluster:SeedNodes:0={first.Address}",
+            $"--Webhook:Persistence:ConnectionString=Data Source={folder.File}");
         await second.StartAsync();
         await Eventually.TrueAsync(async () => await RegionsAsync(first) == 2, "both nodes hold a region");
         second.Kill();

@@ -35,16 +35,29 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
         var post = endpoint.All[0];
         Assert.Equal("""{"learner":"1","score":100.0}""", Encoding.UTF8.GetString(post.Body));
         Assert.Equal("hush-1", post.Headers["X-Api-Key"]);
-        Assert.Equal(WebhookSignature.Sign([new Secret(Secret)], "event-1", long.Parse(post.Headers["webhook-timestamp"], null), post.Body), post.Headers["webhook-signature"]);
+        Assert.Equal(
+            WebhookSignature.Sign(
+                [new Secret(Secret)], "event-1", long.Parse(post.Headers["webhook-timestamp"], null), post.Body),
+            post.Headers["webhook-signature"]);
 
         // Headers are changed or removed by case-insensitive name; other headers are kept.
-        stored = await PutAsync("later-1", new { headers = new Dictionary<string, string?> { ["x-api-key"] = null, ["X-More"] = "1", ["X-Tenant"] = "" }, transformation = "", contact_email = (string?)null });
+        stored = await PutAsync(
+            "later-1",
+            new
+            {
+                headers = new Dictionary<string, string?> { ["x-api-key"] = null, ["X-More"] = "1", ["X-Tenant"] = "" },
+                transformation = "",
+                contact_email = (string?)null
+            });
         Assert.Equal(["X-More"], Names(stored));
         Assert.False(stored.TryGetProperty("transformation", out _));
         Assert.False(stored.TryGetProperty("contact_email", out _));
         await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/later-1/test");
         Assert.Equal(PostBody.Encode(SampleLesson.Payload).ToArray(), endpoint.All[1].Body);
-        Assert.Equal(("1", false, false), (endpoint.All[1].Headers["X-More"], endpoint.All[1].Headers.ContainsKey("X-Api-Key"), endpoint.All[1].Headers.ContainsKey("X-Tenant")));
+        Assert.Equal(
+            ("1", false, false),
+            (endpoint.All[1].Headers["X-More"], endpoint.All[1].Headers.ContainsKey("X-Api-Key"),
+                endpoint.All[1].Headers.ContainsKey("X-Tenant")));
         Assert.False((await PutAsync("later-1", new { headers = (object?)null })).TryGetProperty("headers_set", out _));
     }
 
@@ -130,7 +143,9 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
         await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/later-4/test");
         var post = Assert.Single(endpoint.All);
         Secret[] secrets = [.. new[] { second, first }.Select(answer => new Secret(answer.GetProperty("secret").GetString()!))];
-        Assert.Equal(WebhookSignature.Sign(secrets, post.WebhookId, long.Parse(post.Headers["webhook-timestamp"], null), post.Body), post.Headers["webhook-signature"]);
+        Assert.Equal(
+            WebhookSignature.Sign(secrets, post.WebhookId, long.Parse(post.Headers["webhook-timestamp"], null), post.Body),
+            post.Headers["webhook-signature"]);
         Assert.DoesNotContain("whsec_", (await _node.GetAsync("/v1/subscriptions/later-4")).GetRawText(), StringComparison.Ordinal);
 
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/secret")).Status);
@@ -157,7 +172,10 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
         const string path = "/v1/subscriptions/later-5/preview";
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Post, path, """{"event":"event-2"}""")).Status);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, (await _node.CallAsync(HttpMethod.Post, path, """{"transformation":7}""")).Status);
-        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await _node.CallAsync(HttpMethod.Post, path, JsonSerializer.Serialize(new { transformation = new string('a', 5_000) }))).Status);
+        Assert.Equal(
+            HttpStatusCode.UnprocessableEntity,
+            (await _node.CallAsync(
+                HttpMethod.Post, path, JsonSerializer.Serialize(new { transformation = new string('a', 5_000) }))).Status);
 
         Task<JsonElement> PreviewAsync(object body) => _node.OkAsync(HttpMethod.Post, path, JsonSerializer.Serialize(body));
     }

@@ -57,7 +57,8 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
         foreach (var payload in new[]
         {
             """{"user":{"id":"7","name":"Ann","email":""},"lesson":{"id":"12","title":"Fire safety"},"score_percent":97.5,"completed_at":"2026-01-05T10:00:00Z"}""",
-            "\uFEFF" + """{"completed_at":"2026-01-05 10:00:00 UTC","assigned_at":"0000-00-00 00:00:00","score_percent":"97.5","lesson":{"id":12,"title":"Fire safety"},"user":{"id":7,"name":"Ann"}}""",
+            "\uFEFF"
+            + """{"completed_at":"2026-01-05 10:00:00 UTC","assigned_at":"0000-00-00 00:00:00","score_percent":"97.5","lesson":{"id":12,"title":"Fire safety"},"user":{"id":7,"name":"Ann"}}""",
         })
         {
             var (status, receipt) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/spelling-1/events", payload, "\"event-1\"");
@@ -87,7 +88,9 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     {
         var (_, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/no id/events", """{"lesson":{"id":"1"}}""", "with space");
         var detail = problem.GetProperty("detail").GetString();
-        Assert.All(["id", "Idempotency-Key", "user", "lesson.title", "completed_at"], field => Assert.Contains($" {field}: ", detail, StringComparison.Ordinal));
+        Assert.All(
+            ["id", "Idempotency-Key", "user", "lesson.title", "completed_at"],
+            field => Assert.Contains($" {field}: ", detail, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -122,7 +125,10 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
 
         async Task<TimeSpan?> RetryAfterAsync()
         {
-            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/full-2/events") { Content = new ByteArrayContent(LessonPayload.Render(Lessons.Sample("full-2", "event-3"))) };
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/full-2/events")
+            {
+                Content = new ByteArrayContent(LessonPayload.Render(Lessons.Sample("full-2", "event-3")))
+            };
             request.Content.Headers.ContentType = new("application/json");
             request.Headers.Add("Idempotency-Key", "event-3");
             using var response = await node.Http.SendAsync(request);
@@ -154,7 +160,10 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     public async Task A_refused_event_is_parked_after_four_refusals_shown_with_a_curl_command_and_replayed()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId == "event-1" ? 422 : 200);
-        await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/park-1", JsonSerializer.Serialize(new { callback_url = endpoint.Url, authorization = "Bearer hush-2" }));
+        await _node.OkAsync(
+            HttpMethod.Put,
+            "/v1/subscriptions/park-1",
+            JsonSerializer.Serialize(new { callback_url = endpoint.Url, authorization = "Bearer hush-2" }));
         // Queue both events first: on its own, the refused event would suspend the subscription within three seconds.
         await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/park-1/pause");
         await _node.SendAsync("park-1", "event-1");
@@ -187,18 +196,24 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     public async Task Events_that_a_transformation_fails_on_are_compared_with_delivered_ones()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/compare-1", JsonSerializer.Serialize(new { callback_url = endpoint.Url, transformation = "{score: abs(score_percent)}" }));
+        await _node.OkAsync(
+            HttpMethod.Put,
+            "/v1/subscriptions/compare-1",
+            JsonSerializer.Serialize(new { callback_url = endpoint.Url, transformation = "{score: abs(score_percent)}" }));
         foreach (var i in Enumerable.Range(1, 4))
         {
             await _node.SendAsync("compare-1", $"event-{i}");
         }
 
-        const string WithoutScore = """{"user":{"id":"1","ext_uid":"7","name":"Ann"},"lesson":{"id":"1000","title":"A Sample Lesson"},"completed_at":"2026-01-05T10:00:00Z"}""";
+        const string WithoutScore =
+            """{"user":{"id":"1","ext_uid":"7","name":"Ann"},"lesson":{"id":"1000","title":"A Sample Lesson"},"completed_at":"2026-01-05T10:00:00Z"}""";
         await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/compare-1/events", WithoutScore, "event-5");
         await _node.AwaitAsync("compare-1", v => v.GetProperty("parked").GetInt32() == 1, "the last one is parked");
         var compared = await _node.GetAsync("/v1/subscriptions/compare-1/comparison");
         Assert.Equal((1, 4), (compared.GetProperty("refused").GetInt32(), compared.GetProperty("accepted").GetInt32()));
-        Assert.Contains("The parked event has no score_percent.", compared.GetProperty("differences").EnumerateArray().Select(d => d.GetProperty("text").GetString()));
+        Assert.Contains(
+            "The parked event has no score_percent.",
+            compared.GetProperty("differences").EnumerateArray().Select(d => d.GetProperty("text").GetString()));
     }
 
     [Fact]
@@ -291,7 +306,12 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
         Task SendAsync(string id, string name) => _node.OkAsync(
             HttpMethod.Post,
             "/v1/subscriptions/find-1/events",
-            JsonSerializer.Serialize(new { user = new { id = "7", name, email = $"{name.Split(' ')[1]}@example.com" }, lesson = new { id = "12", title = "Welding" }, completed_at = "2026-01-05T10:00:00Z" }),
+            JsonSerializer.Serialize(new
+            {
+                user = new { id = "7", name, email = $"{name.Split(' ')[1]}@example.com" },
+                lesson = new { id = "12", title = "Welding" },
+                completed_at = "2026-01-05T10:00:00Z"
+            }),
             id);
 
         async Task<List<string>> FindAsync(string query)
@@ -358,10 +378,18 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     public async Task Curl_command_includes_custom_headers_and_the_transformed_payload()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        var settings = new { callback_url = endpoint.Url, headers = new Dictionary<string, string> { ["X-Api-Key"] = "of-the-customer" }, transformation = "user.{who: name}" };
+        var settings = new
+        {
+            callback_url = endpoint.Url,
+            headers = new Dictionary<string, string> { ["X-Api-Key"] = "of-the-customer" },
+            transformation = "user.{who: name}"
+        };
         await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/shaped-1", JsonSerializer.Serialize(settings));
         await _node.OkAsync(
-            HttpMethod.Post, "/v1/subscriptions/shaped-1/events", """{"user":{"id":"7","name":"Ann"},"lesson":{"id":"12","title":"Annealing"},"completed_at":"2026-01-05T10:00:00Z"}""", "event-1");
+            HttpMethod.Post,
+            "/v1/subscriptions/shaped-1/events",
+            """{"user":{"id":"7","name":"Ann"},"lesson":{"id":"12","title":"Annealing"},"completed_at":"2026-01-05T10:00:00Z"}""",
+            "event-1");
         await _node.AwaitAsync("shaped-1", v => v.GetProperty("delivered").GetInt32() == 1, "it is delivered");
         var curl = (await _node.GetAsync("/v1/subscriptions/shaped-1/events/event-1")).GetProperty("curl").GetString();
         Assert.Contains(" -H 'X-Api-Key: <your value>' ", curl, StringComparison.Ordinal);

@@ -7,7 +7,8 @@ namespace Webhook.Tests.Api;
 
 public sealed class EventBatchApiTests(SharedNode shared) : IClassFixture<SharedNode>
 {
-    private const string Payload = """{"user":{"id":"1","name":"Sample Sampleson"},"lesson":{"id":"1000","title":"A Sample Lesson"},"completed_at":"2015-04-28T14:36:24Z"}""";
+    private const string Payload =
+        """{"user":{"id":"1","name":"Sample Sampleson"},"lesson":{"id":"1000","title":"A Sample Lesson"},"completed_at":"2015-04-28T14:36:24Z"}""";
 
     [Fact]
     public async Task Each_event_gets_its_own_receipt_in_order_and_bad_events_do_not_affect_the_others()
@@ -58,7 +59,11 @@ public sealed class EventBatchApiTests(SharedNode shared) : IClassFixture<Shared
         await shared.Node.CreateAsync("batch-busy", endpoint.Url);
         await shared.Node.CreateAsync("batch-paused", endpoint.Url);
         await shared.Node.OkAsync(HttpMethod.Post, "/v1/subscriptions/batch-paused/pause");
-        var receipts = await SendAsync([.. Enumerable.Range(0, 6).SelectMany(i => new[] { Event("batch-busy", $"event-{i}"), Event("batch-paused", $"event-{i}") })]);
+        var receipts = await SendAsync(
+            [
+                .. Enumerable.Range(0, 6)
+                    .SelectMany(i => new[] { Event("batch-busy", $"event-{i}"), Event("batch-paused", $"event-{i}") })
+            ]);
         release.Set();
         Assert.Equal(["event-4 accepted", "event-5 rejected OutboxFull", "event-5 rejected OutboxFull"], receipts[^3..].Select(Summarize));
         Assert.True(receipts[^2].GetProperty("retry_after").GetDouble() > 0);
@@ -75,7 +80,11 @@ public sealed class EventBatchApiTests(SharedNode shared) : IClassFixture<Shared
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(id, endpoint.Url);
         var odd = Payload.Replace("Sample Sampleson\"}", name == "latin1" ? "Sämple\"}" : "Sämple\"},\"score\":NaN", StringComparison.Ordinal);
-        using var body = new ByteArrayContent([.. encoding.GetPreamble(), .. encoding.GetBytes($$"""{"events":[{{Event(id, "odd", odd)}},{{Event(id, "plain")}}]}""")]);
+        using var body = new ByteArrayContent(
+            [
+                .. encoding.GetPreamble(),
+                .. encoding.GetBytes($$"""{"events":[{{Event(id, "odd", odd)}},{{Event(id, "plain")}}]}""")
+            ]);
         body.Headers.ContentType = new("application/json");
         using var response = await shared.Node.Http.PostAsync(new Uri("/v1/events", UriKind.Relative), body);
         var receipts = JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync()).GetProperty("receipts");
@@ -96,7 +105,8 @@ public sealed class EventBatchApiTests(SharedNode shared) : IClassFixture<Shared
     {
         const string id = "batch-malformed";
         await shared.Node.CreateAsync(id, "http://127.0.0.1:1/hook");
-        var (actual, problem) = await shared.Node.CallAsync(HttpMethod.Post, "/v1/events", body.Replace("EVENT", Event(id, "event-1"), StringComparison.Ordinal));
+        var (actual, problem) = await shared.Node.CallAsync(
+            HttpMethod.Post, "/v1/events", body.Replace("EVENT", Event(id, "event-1"), StringComparison.Ordinal));
         Assert.Equal((status, field), ((int)actual, problem.TryGetProperty("field", out var named) ? named.GetString() : null));
         Assert.Equal(0, (await shared.Node.GetAsync($"/v1/subscriptions/{id}")).GetProperty("undelivered").GetInt32());
     }
@@ -119,7 +129,10 @@ public sealed class EventBatchApiTests(SharedNode shared) : IClassFixture<Shared
     private static string Body(string[] events) => $$"""{"events":[{{string.Join(',', events)}}]}""";
 
     private static string Summarize(JsonElement receipt) =>
-        string.Join(' ', new[] { "event_id", "receipt", "reason", "field" }.Select(name => receipt.TryGetProperty(name, out var value) ? value.GetString() : "")).Trim();
+        string.Join(
+            ' ',
+            new[] { "event_id", "receipt", "reason", "field" }
+                .Select(name => receipt.TryGetProperty(name, out var value) ? value.GetString() : "")).Trim();
 
     private async Task<JsonElement[]> SendAsync(string[] events)
     {

@@ -50,7 +50,11 @@ public sealed class EventReferenceTests(SharedNode shared) : IClassFixture<Share
         await _node.OkAsync(HttpMethod.Put, path, """{"callback_url":"https://example.com/hook","transformation":"{a: length(user.ext_uid)}"}""");
         for (var i = 1; i <= 4; i++)
         {
-            await _node.OkAsync(HttpMethod.Post, $"{path}/events", """{"user":{"id":"1","name":"A"},"lesson":{"id":"1","title":"T"},"completed_at":"2026-01-05T10:00:00Z"}""", $"event-{i}");
+            await _node.OkAsync(
+                HttpMethod.Post,
+                $"{path}/events",
+                """{"user":{"id":"1","name":"A"},"lesson":{"id":"1","title":"T"},"completed_at":"2026-01-05T10:00:00Z"}""",
+                $"event-{i}");
         }
 
         await _node.AwaitAsync("by-number-2", v => v.GetProperty("parked").GetInt32() == 4, "all are parked");
@@ -58,7 +62,10 @@ public sealed class EventReferenceTests(SharedNode shared) : IClassFixture<Share
         await _node.SendAsync("by-number-2", "queued");
         Assert.Equal("""{"dropped":2,"not_found":["other"]}""", await DropAsync("""{"events":["event-1","#2","other"]}"""));
         Assert.Equal("""{"dropped":2,"not_found":[]}""", await DropAsync("""{"all":true}"""));
-        Assert.Equal("queued", Assert.Single((await _node.GetAsync($"{path}/events?state=all")).GetProperty("events").EnumerateArray()).GetProperty("event_id").GetString());
+        Assert.Equal(
+            "queued",
+            Assert.Single((await _node.GetAsync($"{path}/events?state=all")).GetProperty("events").EnumerateArray())
+                .GetProperty("event_id").GetString());
 
         async Task<string> DropAsync(string body) => (await _node.OkAsync(HttpMethod.Post, $"{path}/drop", body)).GetRawText();
     }

@@ -24,11 +24,16 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
                 callback_url = endpoint.Url,
                 oauth = new { token_url = $"{provider.Url}/token", client_id = "header client", client_secret = "s3cr:t", scope = "events:write" },
             });
-        Assert.Equal($$"""{"token_url":"{{provider.Url}}/token","client_id":"header client","scope":"events:write"}""", stored.GetProperty("oauth").GetRawText());
+        Assert.Equal(
+            $$"""{"token_url":"{{provider.Url}}/token","client_id":"header client","scope":"events:write"}""",
+            stored.GetProperty("oauth").GetRawText());
 
         // The test delivery reports a wrong client secret, which can be corrected on its own.
         var report = await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/oauth-1/test");
-        Assert.StartsWith("OAuth token request failed: the token server returned HTTP 401 invalid_client", report.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "OAuth token request failed: the token server returned HTTP 401 invalid_client",
+            report.GetProperty("error").GetString(),
+            StringComparison.Ordinal);
         await PutAsync("oauth-1", new { oauth = new { client_secret = OpenIdProvider.ClientSecret } });
         report = await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/oauth-1/test");
         Assert.Equal("Delivered", report.GetProperty("outcome").GetString());
@@ -41,7 +46,11 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
         var tokens = endpoint.All.Select(post => post.Headers["Authorization"]["Bearer ".Length..]).ToList();
         var found = await _node.GetAsync("/v1/subscriptions/oauth-1/events/event-1");
         Assert.Contains("-H 'Authorization: <your value>'", found.GetProperty("curl").GetString(), StringComparison.Ordinal);
-        foreach (var text in new[] { found, report, await _node.GetAsync("/v1/subscriptions/oauth-1"), await _node.GetAsync("/v1/subscriptions/oauth-1/attempts"), await _node.GetAsync("/v1/audit") })
+        foreach (var text in new[]
+        {
+            found, report, await _node.GetAsync("/v1/subscriptions/oauth-1"),
+            await _node.GetAsync("/v1/subscriptions/oauth-1/attempts"), await _node.GetAsync("/v1/audit")
+        })
         {
             Assert.DoesNotContain("s3cr", text.GetRawText(), StringComparison.Ordinal);
             Assert.All(tokens, sent => Assert.DoesNotContain(sent, text.GetRawText(), StringComparison.Ordinal));
@@ -52,7 +61,19 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
     public async Task The_audience_is_requested_until_it_is_removed()
     {
         await using var server = await ScriptedEndpoint.StartAsync(_ => new Reply(200, """{"access_token":"t0ken-1"}"""));
-        await PutAsync("oauth-3", new { callback_url = server.Url, oauth = new { token_url = server.UrlOf("token"), client_id = "a", client_secret = "hush", audience = " https://api.example.com\n" } });
+        await PutAsync(
+            "oauth-3",
+            new
+            {
+                callback_url = server.Url,
+                oauth = new
+                {
+                    token_url = server.UrlOf("token"),
+                    client_id = "a",
+                    client_secret = "hush",
+                    audience = " https://api.example.com\n"
+                }
+            });
         var stored = await PutAsync("oauth-3", new { oauth = new { scope = "events" } });
         Assert.Equal("https://api.example.com", stored.GetProperty("oauth").GetProperty("audience").GetString());
         await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/oauth-3/test");

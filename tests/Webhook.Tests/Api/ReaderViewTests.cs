@@ -12,8 +12,12 @@ public sealed class ReaderViewTests
     [InlineData(typeof(RetryView), "DueAt ErrorKind LastError Number Of")]
     [InlineData(typeof(OAuthView), "Audience ClientId Scope TokenUrl")]
     [InlineData(typeof(CertificateView), "ExpiresAt Issuer Pem Subject")]
-    [InlineData(typeof(AttemptRecord), "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
-    [InlineData(typeof(SubscriptionListRow), "DueAt Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Problems Rejected SequenceNumber Status Undelivered")]
+    [InlineData(
+        typeof(AttemptRecord),
+        "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
+    [InlineData(
+        typeof(SubscriptionListRow),
+        "DueAt Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Problems Rejected SequenceNumber Status Undelivered")]
     [InlineData(typeof(SubscriptionProblem), "Count IsSevere Kind Message Since")]
     [InlineData(typeof(FilterResults), "ChangedAt FailingSince HasPassed LeftOut LeftOutSince MissedSince")]
     [InlineData(typeof(PastOutage), "EndedAt Error StartedAt Suspended")]

@@ -114,7 +114,9 @@ public sealed class RejectionApiTests(SharedNode shared) : IClassFixture<SharedN
 
         var (status, problem) = await node.CallAsync(HttpMethod.Get, $"{events}/by-sender");
         Assert.Equal((HttpStatusCode.NotFound, "lesson.id"), (status, problem.GetProperty("rejection").GetProperty("field").GetString()));
-        Assert.Matches("was rejected.*lesson.id", (await CommandRunner.RunAsync("event", "show", id, "by-http", "--url", node.Http.BaseAddress!.ToString())).Error);
+        Assert.Matches(
+            "was rejected.*lesson.id",
+            (await CommandRunner.RunAsync("event", "show", id, "by-http", "--url", node.Http.BaseAddress!.ToString())).Error);
         (_, problem) = await node.CallAsync(HttpMethod.Get, $"{events}/by");
         Assert.Matches("never sent.*unknown subscription.*older rejections", problem.GetProperty("detail").GetString());
 

@@ -6,7 +6,8 @@ namespace Webhook.Tests.Api;
 [HasSystemTests]
 public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<SharedNode>
 {
-    private const string Payload = """{"user":{"id":"1","name":"Ann Lee","team":"Ops"},"lesson":{"id":"1","title":"T"},"completed_at":"2026-01-01T00:00:00Z"}""";
+    private const string Payload =
+        """{"user":{"id":"1","name":"Ann Lee","team":"Ops"},"lesson":{"id":"1","title":"T"},"completed_at":"2026-01-01T00:00:00Z"}""";
 
     private ApiNode Node => shared.Node;
 
@@ -107,7 +108,8 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
     private async Task RejectAsync(string id, string eventId) => await Node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", Payload, eventId);
 
     private async Task<bool> IsListedAsync(string id) =>
-        (await Node.GetAsync("/v1/subscriptions?rejected=true")).GetProperty("subscriptions").EnumerateArray().Any(row => row.GetProperty("id").GetString() == id);
+        (await Node.GetAsync("/v1/subscriptions?rejected=true")).GetProperty("subscriptions").EnumerateArray()
+            .Any(row => row.GetProperty("id").GetString() == id);
 
     private async Task<string> RunAsync(params string[] arguments)
     {

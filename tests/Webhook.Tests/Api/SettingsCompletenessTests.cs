@@ -115,7 +115,13 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             async () => (await _node.GetAsync("/v1/audit")).GetProperty("changes").EnumerateArray().Any(entry =>
                 $"{entry.GetProperty("subscription")}" == id && $"{entry.GetProperty("detail")}".Split(", ").Contains(name)),
             $"the audit log names {name}");
-        JsonElement[] responses = [shown, await _node.GetAsync("/v1/audit"), await _node.GetAsync("/v1/export"), await _node.OkAsync(HttpMethod.Post, "/v1/export/secrets")];
+        JsonElement[] responses =
+        [
+            shown,
+            await _node.GetAsync("/v1/audit"),
+            await _node.GetAsync("/v1/export"),
+            await _node.OkAsync(HttpMethod.Post, "/v1/export/secrets")
+        ];
         Assert.All(responses, response => Assert.DoesNotMatch($"{Hidden}|PRIVATE KEY", $"{response}"));
     }
 
@@ -163,7 +169,11 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             var change = vault.Encrypt(Parse(SampleOf(setting.Name))).Change;
             var created = new SubscriptionCreated(1, settings, default);
             Assert.Equal(settings, Copy(JournalRecords.Table, created).Settings);
-            Assert.Equal(settings, Copy(JournalRecords.Table, new SubscriptionSnapshot(SubscriptionRules.Apply(SubscriptionState.Initial, created), [])).State.Settings);
+            Assert.Equal(
+                settings,
+                Copy(
+                    JournalRecords.Table,
+                    new SubscriptionSnapshot(SubscriptionRules.Apply(SubscriptionState.Initial, created), [])).State.Settings);
             Assert.Equal(settings, Copy(JournalRecords.Table, new SubscriptionRecreated(settings, default)).Settings);
             Assert.Equal(settings, Copy(JournalRecords.Table, new SettingsChanged(settings, default, false)).Settings);
             Assert.Equal(change, Copy(Messages, new PutSubscription("a", change, null)).Change);

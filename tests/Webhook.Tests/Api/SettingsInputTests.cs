@@ -20,7 +20,10 @@ public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<Shared
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var id = $"header-{Guid.NewGuid():N}";
-        var stored = await _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(new { callback_url = $"\u200B{endpoint.Url} \r\n", authorization = given }));
+        var stored = await _node.OkAsync(
+            HttpMethod.Put,
+            $"/v1/subscriptions/{id}",
+            JsonSerializer.Serialize(new { callback_url = $"\u200B{endpoint.Url} \r\n", authorization = given }));
         Assert.Equal(endpoint.Url, stored.GetProperty("callback_url").GetString());
         Assert.Equal(warning is not null, stored.TryGetProperty("warning", out var text));
         Assert.Contains(warning ?? "", warning is null ? "" : text.GetString(), StringComparison.Ordinal);

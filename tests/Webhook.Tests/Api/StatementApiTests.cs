@@ -54,7 +54,8 @@ public sealed class StatementApiTests(SharedNode shared) : IClassFixture<SharedN
         await Node.SendAsync(_id, "0012");
         await Node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{_id}/events/gone");
 
-        var (code, output, error) = await CommandRunner.RunAsync("event", "statement", "--subscription", _id, "--output", "json", "--url", $"{Node.Http.BaseAddress}");
+        var (code, output, error) = await CommandRunner.RunAsync(
+            "event", "statement", "--subscription", _id, "--output", "json", "--url", $"{Node.Http.BaseAddress}");
         Assert.True(code == 0, error);
         var events = JsonElement.Parse(output).GetProperty("events");
         Assert.Equal("""{"number":1,"event_id":null,"accepted_at":null,"delivered_at":null,"state":"removed"}""", events[0].GetRawText());

@@ -72,7 +72,11 @@ public sealed class SubscriptionApiTests(SharedNode shared) : IClassFixture<Shar
     [InlineData("POST", "/v1/subscriptions/nobody/replay", """{"events":[]}""", HttpStatusCode.UnprocessableEntity)]
     [InlineData("POST", "/v1/subscriptions/nobody/replay", """{"since":"yesterday"}""", HttpStatusCode.UnprocessableEntity)]
     [InlineData("POST", "/v1/subscriptions/nobody/replay", """{"until":"2026-01-01T00:00:00Z"}""", HttpStatusCode.UnprocessableEntity)]
-    [InlineData("POST", "/v1/subscriptions/nobody/replay", """{"since":"2026-01-02T00:00:00Z","until":"2026-01-01T00:00:00Z"}""", HttpStatusCode.UnprocessableEntity)]
+    [InlineData(
+        "POST",
+        "/v1/subscriptions/nobody/replay",
+        """{"since":"2026-01-02T00:00:00Z","until":"2026-01-01T00:00:00Z"}""",
+        HttpStatusCode.UnprocessableEntity)]
     [InlineData("GET", "/v1/subscriptions/nobody/events", null, HttpStatusCode.NotFound)]
     [InlineData("GET", "/v1/subscriptions/nobody/events?state=lost", null, HttpStatusCode.UnprocessableEntity)]
     [InlineData("GET", "/v1/subscriptions/nobody/events?limit=0", null, HttpStatusCode.UnprocessableEntity)]

@@ -32,7 +32,8 @@ public sealed class ApiPathTests
         Refuses("id: ", "event", "drop", id, "--subscription", "customer-1");
         Refuses("--id: ", "event", "send", "event.json", "--subscription", "customer-1", "--id", id);
 
-        static IEnumerable<string> NamesOf(string parent) => Commands.Subcommands.Single(command => command.Name == parent).Subcommands.Select(command => command.Name);
+        static IEnumerable<string> NamesOf(string parent) =>
+            Commands.Subcommands.Single(command => command.Name == parent).Subcommands.Select(command => command.Name);
 
         static void Refuses(string begin, params string[] arguments) =>
             Assert.Contains(Commands.Parse(arguments).Errors, error => error.Message.StartsWith(begin, StringComparison.Ordinal));
@@ -48,5 +49,6 @@ public sealed class ApiPathTests
     [Theory]
     [InlineData("..", "event-1")]
     [InlineData("customer-1", "..")]
-    public void Building_a_path_from_an_invalid_id_throws(string subscription, string id) => Assert.Throws<ArgumentException>(() => ApiPath.ForEvent(subscription, id));
+    public void Building_a_path_from_an_invalid_id_throws(string subscription, string id) =>
+        Assert.Throws<ArgumentException>(() => ApiPath.ForEvent(subscription, id));
 }

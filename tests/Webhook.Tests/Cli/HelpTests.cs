@@ -14,7 +14,9 @@ public sealed class HelpTests
         var path = UsageErrors.PathOf(command);
         using var page = new StringWriter();
         Assert.Equal(0, _root.Parse([.. path.Split(' ').Skip(1), "--help"]).Invoke(new InvocationConfiguration { Output = page }));
-        Assert.True(page.ToString().Split("\nExample") is [_, var examples] && examples.Contains(path, StringComparison.Ordinal), $"Add an example of '{path}' to {nameof(HelpExamples)}.");
+        Assert.True(
+            page.ToString().Split("\nExample") is [_, var examples] && examples.Contains(path, StringComparison.Ordinal),
+            $"Add an example of '{path}' to {nameof(HelpExamples)}.");
     });
 
     [Fact]
@@ -30,7 +32,9 @@ public sealed class HelpTests
     public void Every_subscription_command_is_in_exactly_one_group()
     {
         var subscription = _root.Subcommands.Single(command => command.Name == "subscription");
-        Assert.Equal(subscription.Subcommands.Select(command => command.Name).Order(), HelpGroups.For(subscription).SelectMany(group => group.Commands).Order());
+        Assert.Equal(
+            subscription.Subcommands.Select(command => command.Name).Order(),
+            HelpGroups.For(subscription).SelectMany(group => group.Commands).Order());
     }
 
     [Fact]
@@ -39,7 +43,8 @@ public sealed class HelpTests
         using var page = new StringWriter();
         var parsed = _root.Parse("subscription --help");
         Assert.Equal(0, parsed.Invoke(new InvocationConfiguration { Output = page }));
-        var sections = page.ToString().ReplaceLineEndings("\n").Split("\n\n").Select(section => section.Split('\n')).ToDictionary(lines => lines[0], lines => lines[1..]);
+        var sections = page.ToString().ReplaceLineEndings("\n").Split("\n\n").Select(section => section.Split('\n'))
+            .ToDictionary(lines => lines[0], lines => lines[1..]);
         Assert.DoesNotContain("Commands:", sections.Keys);
         Assert.All(HelpGroups.For(parsed.CommandResult.Command), group =>
             Assert.Equal(group.Commands, sections[$"{group.Heading}:"].Select(line => line[2..].Split(' ')[0]).Where(name => name.Length > 0)));
@@ -49,7 +54,10 @@ public sealed class HelpTests
     public void A_wrapped_description_stays_with_its_command()
     {
         using var page = new StringWriter();
-        HelpGroups.Write("Usage\nCommands:\n  a <id>  First\n          b continued\n  b       Second\n\n".ReplaceLineEndings(), [new("B", ["b"]), new("A", ["a"])], page);
+        HelpGroups.Write(
+            "Usage\nCommands:\n  a <id>  First\n          b continued\n  b       Second\n\n".ReplaceLineEndings(),
+            [new("B", ["b"]), new("A", ["a"])],
+            page);
         Assert.Equal("Usage\nB:\n  b       Second\n\nA:\n  a <id>  First\n          b continued\n\n".ReplaceLineEndings(), page.ToString());
     }
 

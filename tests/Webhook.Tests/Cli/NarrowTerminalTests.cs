@@ -67,7 +67,11 @@ public sealed class NarrowTerminalTests
     public void Cells_that_do_not_fit_are_printed_below_their_row()
     {
         var table = new TextTable(["id", "phase", "error"], [["a", "Idle", "none"], ["山田", "Waiting", "HTTP 500 Internal Server Error"]]);
-        string[] lines = ["id    phase    error", new('─', 30), "a     Idle     none", "山田  Waiting", "  error: HTTP 500 Internal", "         Server Error", ""];
+        string[] lines =
+        [
+            "id    phase    error", new('─', 30), "a     Idle     none", "山田  Waiting", "  error: HTTP 500 Internal",
+            "         Server Error", ""
+        ];
         Assert.Equal(lines, Print(width: 30, table.Print).Split(Environment.NewLine));
     }
 

@@ -100,7 +100,10 @@ public sealed class AlertsTests
     public void Unresponsive_nodes_mixed_versions_and_leaving_nodes_raise_alerts()
     {
         Assert.Contains("did not respond", Assert.Single(In(Overview(Normal, null, Member(Second)))).Text, StringComparison.Ordinal);
-        Assert.Contains("different versions", Assert.Single(In(Overview(Normal, Healthy, Member(Second) with { Version = "0.2.0" }))).Text, StringComparison.Ordinal);
+        Assert.Contains(
+            "different versions",
+            Assert.Single(In(Overview(Normal, Healthy, Member(Second) with { Version = "0.2.0" }))).Text,
+            StringComparison.Ordinal);
         Assert.Equal("10.0.0.2:4053 is Leaving.", Assert.Single(In(Overview(Normal, Healthy, Member(Second) with { Status = "Leaving" }))).Text);
     }
 
@@ -108,7 +111,13 @@ public sealed class AlertsTests
     public void Subscription_alerts_link_to_the_filtered_list()
     {
         var bad = new SubscriptionTotals(
-            new Dictionary<string, PhaseCount> { ["Suspended"] = new(2, 7, 0), ["Idle"] = new(5, 0, 4, NearlyFull: 1), ["Waiting"] = new(3, 3, 0, Overdue: 3) }, 9_000)
+            new Dictionary<string, PhaseCount>
+            {
+                ["Suspended"] = new(2, 7, 0),
+                ["Idle"] = new(5, 0, 4, NearlyFull: 1),
+                ["Waiting"] = new(3, 3, 0, Overdue: 3)
+            },
+            9_000)
         {
             Problems = new Dictionary<string, int> { ["suspended"] = 2, ["parked"] = 1 },
         };
@@ -147,7 +156,12 @@ public sealed class AlertsTests
     [Fact]
     public void A_full_queue_is_not_called_nearly_full() => Assert.Contains(
         "a full queue.",
-        Assert.Single(In(Overview(Normal with { Phases = new Dictionary<string, PhaseCount> { ["Paused"] = new(1, 10_000, 0, Full: 1) }, Problems = With("queue_full") }))).Text,
+        Assert.Single(
+            In(Overview(Normal with
+            {
+                Phases = new Dictionary<string, PhaseCount> { ["Paused"] = new(1, 10_000, 0, Full: 1) },
+                Problems = With("queue_full")
+            }))).Text,
         StringComparison.Ordinal);
 
     [Theory]
@@ -163,7 +177,11 @@ public sealed class AlertsTests
     [Fact]
     public void An_endpoint_that_is_within_its_retry_schedule_is_only_information()
     {
-        var alert = Assert.Single(In(Overview(Normal with { Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0) }, Problems = With("failing") })));
+        var alert = Assert.Single(In(Overview(Normal with
+        {
+            Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0) },
+            Problems = With("failing")
+        })));
         Assert.Equal((Severity.Info, "subscriptions?problem=failing"), (alert.Severity, alert.Href));
     }
 
@@ -203,7 +221,10 @@ public sealed class AlertsTests
     [Fact]
     public void Each_problem_and_an_unknown_status_raise_an_alert_that_links_to_those_subscriptions() => Assert.All(
         ProblemQuery.Names.Except([ProblemQuery.Any, ProblemQuery.None, "rejected"]),
-        name => Assert.StartsWith($"subscriptions?problem={name}", Assert.Single(In(Overview(Normal with { Problems = With(name) }))).Href, StringComparison.Ordinal));
+        name => Assert.StartsWith(
+            $"subscriptions?problem={name}",
+            Assert.Single(In(Overview(Normal with { Problems = With(name) }))).Href,
+            StringComparison.Ordinal));
 
     private static Dictionary<string, int> With(string problem, int subscriptions = 1) => new() { [problem] = subscriptions };
 

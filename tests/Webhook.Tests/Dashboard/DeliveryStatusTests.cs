@@ -31,7 +31,10 @@ public sealed class DeliveryStatusTests
             ParkedReason = Attempt(Outcome.Refused, 422, null) with { EventId = "lesson-0" },
         };
         var entries = Describe(view, [Attempt(Outcome.Delivered, 200, null) with { EventId = "lesson-2" }]);
-        Assert.All(["409", "422"], code => Assert.Equal(phase == Phase.Cancelled ? 0 : 1, entries.Count(e => e.Explanation.Contains(code, StringComparison.Ordinal))));
+        Assert.All(
+            ["409", "422"],
+            code => Assert.Equal(
+                phase == Phase.Cancelled ? 0 : 1, entries.Count(e => e.Explanation.Contains(code, StringComparison.Ordinal))));
     }
 
     [Fact]
@@ -39,7 +42,9 @@ public sealed class DeliveryStatusTests
     {
         var entries = Describe(View(Phase.Idle) with { Delivered = 5, Parked = 6, Undelivered = 1, Deferred = 1 }, []);
         Assert.Collection(
-            entries.Select(e => $"{e.Headline} {e.Next}"), parked => Assert.Matches("^6 events.*not retried", parked), deferred => Assert.Matches("^1 event.*are retried", deferred));
+            entries.Select(e => $"{e.Headline} {e.Next}"),
+            parked => Assert.Matches("^6 events.*not retried", parked),
+            deferred => Assert.Matches("^1 event.*are retried", deferred));
     }
 
     [Fact]
@@ -53,7 +58,10 @@ public sealed class DeliveryStatusTests
     [InlineData(Phase.Suspended)]
     public void With_delivery_off_no_delivery_is_promised_and_the_latest_error_is_kept(Phase phase)
     {
-        var entries = Describe(View(phase) with { FailingSince = Now, Retry = new RetryView(1, 3, Now, "HTTP 503.") }, [Attempt(Outcome.Failed, 503, null)], Policy with { IsDeliveryEnabled = false });
+        var entries = Describe(
+            View(phase) with { FailingSince = Now, Retry = new RetryView(1, 3, Now, "HTTP 503.") },
+            [Attempt(Outcome.Failed, 503, null)],
+            Policy with { IsDeliveryEnabled = false });
         Assert.Equal((null, Remedy.None), (entries[1].Next, entries[1].Remedy));
         Assert.Contains("503", entries[1].Explanation, StringComparison.Ordinal);
         Assert.Contains("off", entries[0].Headline, StringComparison.Ordinal);

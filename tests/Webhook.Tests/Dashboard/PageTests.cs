@@ -52,7 +52,9 @@ public sealed class PageTests(SharedNode shared) : IClassFixture<SharedNode>
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         var html = await visitor.Http.GetStringAsync(new Uri("/", UriKind.Relative));
-        var files = System.Text.RegularExpressions.Regex.Matches(html, "(?:src|href)=\"([^\"/]*[^\"]*\\.(?:js|css|svg))\"").Select(m => m.Groups[1].Value).ToList();
+        var files = System.Text.RegularExpressions.Regex.Matches(html, "(?:src|href)=\"([^\"/]*[^\"]*\\.(?:js|css|svg))\"")
+            .Select(m => m.Groups[1].Value)
+            .ToList();
         Assert.Equal(18, files.Count);
         foreach (var file in files)
         {

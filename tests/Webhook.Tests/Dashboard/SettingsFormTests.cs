@@ -129,7 +129,13 @@ public sealed class SettingsFormTests
     public void Restoring_a_draft_keeps_another_users_changes()
     {
         var form = new SettingsForm(View) { ContactEmail = "new@example.com" };
-        var again = new SettingsForm(View with { CallbackUrl = "https://example.com/moved", MaxInFlight = 4, Transformation = null, OAuth = new OAuthView("https://login.example.com/token", "client-1", null) });
+        var again = new SettingsForm(View with
+        {
+            CallbackUrl = "https://example.com/moved",
+            MaxInFlight = 4,
+            Transformation = null,
+            OAuth = new OAuthView("https://login.example.com/token", "client-1", null)
+        });
         again.Restore(JsonSerializer.Deserialize<SettingsDraft>(JsonSerializer.Serialize(form.Draft))!);
         Assert.Equal(SettingsChange.None with { ContactEmail = "new@example.com" }, again.Change);
     }

@@ -12,7 +12,10 @@ public sealed class SuggestedTransformationTests
     [InlineData("user.ext_uid", null, "{\"user\":{\"id\":\"7\",\"ext_uid\":\"7\"},\"completed_at\":\"now\"}")]
     [InlineData("started_at", null, "{\"user\":{\"id\":\"7\"},\"completed_at\":\"now\",\"started_at\":\"now\"}")]
     [InlineData("score_percent", null, "{\"user\":{\"id\":\"7\"},\"completed_at\":\"now\",\"score_percent\":0}")]
-    [InlineData("user.custom_fields.\"Cost. centre\"", null, "{\"user\":{\"id\":\"7\",\"custom_fields\":{\"Cost. centre\":\"none\"}},\"completed_at\":\"now\"}")]
+    [InlineData(
+        "user.custom_fields.\"Cost. centre\"",
+        null,
+        "{\"user\":{\"id\":\"7\",\"custom_fields\":{\"Cost. centre\":\"none\"}},\"completed_at\":\"now\"}")]
     [InlineData("user.ext_uid", "{who: user.ext_uid}", "{\"who\":\"7\"}")]
     public void The_suggestion_adds_only_the_missing_field_and_composes_with_an_existing_transformation(string field, string? present, string sent)
     {

@@ -25,7 +25,9 @@ public sealed partial class ManualTests
         bool Resolves(Page from, string link)
         {
             var parts = link.Split('#');
-            var target = parts[0].Length == 0 ? from.Name : Path.GetRelativePath(Repository.Root, Repository.PathOf(Path.GetDirectoryName(from.Name)!, parts[0]));
+            var target = parts[0].Length == 0
+                ? from.Name
+                : Path.GetRelativePath(Repository.Root, Repository.PathOf(Path.GetDirectoryName(from.Name)!, parts[0]));
             return Path.Exists(Repository.PathOf(target))
                 && (parts.Length == 1 || new Page(target, Repository.Read(target)).Anchors.Contains(parts[1]));
         }
@@ -48,14 +50,19 @@ public sealed partial class ManualTests
 
         bool Exists(Page page, string name) =>
             InRepository().IsMatch(name) ? Path.Exists(Repository.PathOf(name))
-            : FullName().IsMatch(name) ? Path.Exists(Repository.PathOf("src", name)) || typeof(Node).Assembly.GetType(name) is not null || source.Contains($"\"{name}\"", StringComparison.Ordinal)
+            : FullName().IsMatch(name)
+                ? Path.Exists(Repository.PathOf("src", name))
+                    || typeof(Node).Assembly.GetType(name) is not null
+                    || source.Contains($"\"{name}\"", StringComparison.Ordinal)
             : !IsAboutCode(page) || !ClassName().IsMatch(name) || IsLinked(page, name) || Regex.IsMatch(source, $@"\b{name}\b");
 
         // A linked class may be outside src, and the test above checks the link.
         static bool IsLinked(Page page, string name) =>
             page.Links.Any(link => link.EndsWith($"/{name}.cs", StringComparison.Ordinal));
 
-        static bool IsAboutCode(Page page) => page.Name.Contains("architecture", StringComparison.Ordinal) || page.Name.Contains("decisions", StringComparison.Ordinal);
+        static bool IsAboutCode(Page page) =>
+            page.Name.Contains("architecture", StringComparison.Ordinal)
+            || page.Name.Contains("decisions", StringComparison.Ordinal);
     }
 
     [Fact]
@@ -102,7 +109,13 @@ public sealed partial class ManualTests
         Assert.All(settings, setting => Assert.Matches($@"\n\| `{setting.Key}` \| {(setting.Value is { } value ? $"`{Regex.Escape(value)}` " : "")}", manual));
 
         var named = Manual.Pages.SelectMany(page => page.Names).SelectMany(name => Setting().Matches(name)).Select(name => name.Value).ToHashSet();
-        Assert.All(named, name => Assert.Contains(settings.Keys, known => known == name || known.StartsWith($"{name}:", StringComparison.Ordinal) || name.StartsWith($"{known}:", StringComparison.Ordinal)));
+        Assert.All(
+            named,
+            name => Assert.Contains(
+                settings.Keys,
+                known => known == name
+                    || known.StartsWith($"{name}:", StringComparison.Ordinal)
+                    || name.StartsWith($"{known}:", StringComparison.Ordinal)));
     }
 
     [Fact]

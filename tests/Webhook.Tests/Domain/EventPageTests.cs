@@ -19,12 +19,19 @@ public sealed class EventPageTests
         subscription.Pause();
         var ids = Enumerable.Range(0, 2_000).Select(i => $"{i}".PadLeft(idLength, 'x')).ToList();
         ids.ForEach(id => subscription.Accept(id));
-        var state = subscription.Durable with { Held = ids.Aggregate(subscription.Durable.Held, (held, id) => held.Refuse(id, new Backoff(TestSubscription.Epoch, TestSubscription.Epoch.AddTicks(1_234_567)), 0)) };
+        var state = subscription.Durable with
+        {
+            Held = ids.Aggregate(
+                subscription.Durable.Held,
+                (held, id) => held.Refuse(id, new Backoff(TestSubscription.Epoch, TestSubscription.Epoch.AddTicks(1_234_567)), 0))
+        };
         var seen = new List<string>();
         long? after = 0;
         while (after is { } cursor)
         {
-            var page = (EventList)SubscriptionViews.Query(new GetHeldEvents(TestSubscription.Id, Parked: false, cursor, limit), TestSubscription.Standard, state, "node:4053", 0, TestSubscription.Epoch);
+            var page = (EventList)SubscriptionViews.Query(
+                new GetHeldEvents(TestSubscription.Id, Parked: false, cursor, limit), TestSubscription.Standard, state,
+                "node:4053", 0, TestSubscription.Epoch);
             Assert.InRange(page.Events.Count, 1, limit);
             Assert.InRange(ClusterRecords.Table.Write(page).Length, 1, FitsAFrame);
             seen.AddRange(page.Events.Select(e => e.EventId));

@@ -33,7 +33,8 @@ internal static class CommandRunner
         RunProgramAsync(program, folder, input: "", arguments);
 
     /// <summary>Runs any program with <paramref name="input"/> on its standard input.</summary>
-    public static async Task<(int Code, string Output, string Error)> RunProgramAsync(string program, string folder, string input, string[] arguments, params (string Name, string Value)[] environment)
+    public static async Task<(int Code, string Output, string Error)> RunProgramAsync(
+        string program, string folder, string input, string[] arguments, params (string Name, string Value)[] environment)
     {
         var start = new ProcessStartInfo(program, arguments)
         {

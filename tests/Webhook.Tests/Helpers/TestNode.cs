@@ -59,7 +59,11 @@ internal sealed class TestNode : IAsyncDisposable
             .WithWebhookNetwork(options.Cluster, options.Remoting)
             .AddStartup((system, _) => Akka.Cluster.Cluster.Get(system).Join(Akka.Cluster.Cluster.Get(system).SelfAddress))
             .WithPersistence(database)
-            .WithWebhookHealth(new JournalHealthCheck(database), new JoinStatus(TimeProvider.System, NullLogger<JoinStatus>.Instance), new NodeShutdown(), new MemoryBudget(long.MaxValue))
+            .WithWebhookHealth(
+                new JournalHealthCheck(database),
+                new JoinStatus(TimeProvider.System, NullLogger<JoinStatus>.Instance),
+                new NodeShutdown(),
+                new MemoryBudget(long.MaxValue))
             .WithClusterClientReceptionist()
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithShardRegion<Counter>(

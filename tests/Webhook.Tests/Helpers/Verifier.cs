@@ -15,7 +15,9 @@ internal static class Verifier
         NodeDatabase database, string? dataFolder = null, DateTimeOffset? now = null,
         Action<VerificationProgress>? onProgress = null, IEnumerable<LearnerKey>? learners = null) =>
         await new DatabaseVerifier(
-                "", () => new ReadOnlyDatabase(database.Provider, database.ConnectionString), connection => new ReadOnlyKeyRing(new SecretsOptions(), dataFolder, connection),
+                "",
+                () => new ReadOnlyDatabase(database.Provider, database.ConnectionString),
+                connection => new ReadOnlyKeyRing(new SecretsOptions(), dataFolder, connection),
                 SchemaCreationService.AllTables, TimeSpan.FromDays(90), new LaterClock(now - DateTimeOffset.UtcNow ?? default))
             .VerifyAsync(learners ?? [], onProgress ?? (_ => { }), CancellationToken.None).ToListAsync();
 

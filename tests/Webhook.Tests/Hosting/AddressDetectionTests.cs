@@ -24,7 +24,9 @@ public sealed class AddressDetectionTests
     [InlineData("10.1.0.0/16", "0.0.0.0", "node-1", "PublicHostName")]
     public void Network_that_cannot_apply_is_an_error(string network, string hostName, string? publicHostName, string word)
     {
-        var (_, errors, _) = Apply(new RemotingOptions { HostName = hostName, PublicHostName = publicHostName, PublicNetwork = network }, "172.17.0.2 10.1.0.7");
+        var (_, errors, _) = Apply(
+            new RemotingOptions { HostName = hostName, PublicHostName = publicHostName, PublicNetwork = network },
+            "172.17.0.2 10.1.0.7");
         Assert.StartsWith("Webhook:Remoting:PublicNetwork ", Assert.Single(errors), StringComparison.Ordinal);
         Assert.Contains(word, errors[0], StringComparison.Ordinal);
     }

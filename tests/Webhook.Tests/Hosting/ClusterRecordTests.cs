@@ -25,23 +25,44 @@ public sealed class ClusterRecordTests : TestKit
     public static TheoryData<object> Messages() =>
     [
         new AcceptEvent(Id, "event-1", Payload),
-        new PutSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Authorization = (Secret?)null, MaxInFlight = 3, SigningSecret = new Secret("CfDJ8-new") { IsEncrypted = true } }, true),
+        new PutSubscription(
+            Id,
+            SettingsChange.None with
+            {
+                CallbackUrl = "https://example.com",
+                Authorization = (Secret?)null,
+                MaxInFlight = 3,
+                SigningSecret = new Secret("CfDJ8-new") { IsEncrypted = true }
+            },
+            true),
         new CreateSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com" }, null),
         new AcceptInvitation(Id, SettingsChange.None with { CallbackUrl = "https://example.com" }),
-        new CheckEndpoint(Id), new EndpointChecked([new CheckResult("wrong_signature", "Refuses a wrong signature", false, false, 200, "Verify the signature.")], "Anyone can submit a result."),
+        new CheckEndpoint(Id),
+        new EndpointChecked(
+            [new CheckResult("wrong_signature", "Refuses a wrong signature", false, false, 200, "Verify the signature.")],
+            "Anyone can submit a result."),
         new CancelSubscription(Id), new PauseSubscription(Id), new ResumeSubscription(Id),
         new ReplayParkedEvents(Id, ["event-1"]),
         new ReplayDeliveredEvent(Id, "event-1", Payload),
         new DropEvent(Id, "event-1"), new EraseEvents(Id, ["event-1"]), new SendTest(Id), new DeleteExpired(Id, At), new ExpiredDeleted(Id),
         new EraseLearnerEvents(Id, new LearnerKey("ann@example.com", null), [new EventKey("event-1", At)]),
-        new GetSubscription(Id), new GetHeldEvents(Id, true, 5, 10), new GetHeldEvents(Id, false, 5, 10) { Learner = new LearnerKey("ann@example.com", null) }, new GetEvent(Id, "event-1"), new GetAttempts(Id), new GetGenerationStart(Id),
+        new GetSubscription(Id), new GetHeldEvents(Id, true, 5, 10),
+        new GetHeldEvents(Id, false, 5, 10) { Learner = new LearnerKey("ann@example.com", null) }, new GetEvent(Id, "event-1"),
+        new GetAttempts(Id), new GetGenerationStart(Id),
         new FindAcceptedEvents(Id, ["event-1", "event-2"]), new AcceptedEvents(["event-1"]),
         new SubscriptionStored(true, View), View, new Replayed(2, ["event-9"]),
         new TestSent("test-1", new PostResult(Outcome.Failed, 503, null, "busy", TimeSpan.FromSeconds(30), false, At, TimeSpan.FromMilliseconds(12))),
         new CommandRejected(CommandError.Conflict, "id", "It is cancelled."),
         Event, new EventList([Event], 7), new EventFound(Event, 7, "https://example.com", true, Payload), new GenerationStart(4),
         new AttemptList([new AttemptRecord("event-1", 7, At, 1.5, Outcome.Delivered, 200, null, null, false)]),
-        new ForwardedEvents(new EventBatch([new RenderedEvent(Id, "event-1", Payload), new RenderedEvent("customer-2", "event-2", Payload) { TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01" }])),
+        new ForwardedEvents(new EventBatch(
+            [
+                new RenderedEvent(Id, "event-1", Payload),
+                new RenderedEvent("customer-2", "event-2", Payload)
+                {
+                    TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+                }
+            ])),
         StopForwarding.Instance,
         GetNodeReport.Instance, new NodeReport(178_000_000, [0, 5], [0, 4], [1, 0], [0, 0], [0, 2], 3, 1, 0.2, ["journal: The database did not answer."]),
         new CheckPort(), new PortChecked("TimedOut"),
@@ -86,7 +107,12 @@ public sealed class ClusterRecordTests : TestKit
 
     [Fact]
     public void Test_outcome_carries_whether_the_endpoint_was_reached() => GoldenFile.Check(
-        ClusterRecords.Table, "cluster", new TestSent("test-1", new PostResult(Outcome.Failed, 503, null, "busy", null, false, At, TimeSpan.FromMilliseconds(12)) { Reached = true }), "reached");
+        ClusterRecords.Table,
+        "cluster",
+        new TestSent(
+            "test-1",
+            new PostResult(Outcome.Failed, 503, null, "busy", null, false, At, TimeSpan.FromMilliseconds(12)) { Reached = true }),
+        "reached");
 
     public static TheoryData<object> MessagesOfLaterSettings()
     {
@@ -106,7 +132,8 @@ public sealed class ClusterRecordTests : TestKit
 
     [Theory]
     [MemberData(nameof(MessagesOfLaterSettings))]
-    public void Wire_format_of_headers_transformation_and_contact_is_unchanged(object message) => GoldenFile.Check(ClusterRecords.Table, "cluster", message, "later");
+    public void Wire_format_of_headers_transformation_and_contact_is_unchanged(object message) =>
+        GoldenFile.Check(ClusterRecords.Table, "cluster", message, "later");
 
     public static TheoryData<object> MessagesWithOAuth()
     {
@@ -139,9 +166,18 @@ public sealed class ClusterRecordTests : TestKit
     public void A_pause_a_restored_rotation_and_the_settings_query_have_manifests_that_version_070_does_not_read()
     {
         var (secret, previous) = (new Secret("CfDJ8-new") { IsEncrypted = true }, new Secret("CfDJ8-old") { IsEncrypted = true });
-        var settings = new SubscriptionSettings("https://example.com", null, 1, secret, previous, At) { Headers = HeaderCollection.None.With("X-Api-Key", secret) };
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new PutSubscription(Id, SettingsChange.None with { SigningSecret = secret, PreviousSecret = previous }, null));
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new CreateSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Pause = true }, null));
+        var settings = new SubscriptionSettings("https://example.com", null, 1, secret, previous, At)
+        {
+            Headers = HeaderCollection.None.With("X-Api-Key", secret)
+        };
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new PutSubscription(Id, SettingsChange.None with { SigningSecret = secret, PreviousSecret = previous }, null));
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new CreateSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Pause = true }, null));
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GetSettings(Id));
         GoldenFile.Check(ClusterRecords.Table, "cluster", new StoredSettings(settings, Phase.Paused));
     }
@@ -177,18 +213,45 @@ public sealed class ClusterRecordTests : TestKit
     [Fact]
     public void Newer_optional_fields_are_serialized_when_set()
     {
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) }, "search");
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new EventList([Event with { Learner = new Learner("Ann", "ann@example.com") }], 7) { SearchedBackTo = At }, "learner");
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) },
+            "search");
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new EventList([Event with { Learner = new Learner("Ann", "ann@example.com") }], 7) { SearchedBackTo = At },
+            "learner");
         GoldenFile.Check(ClusterRecords.Table, "cluster", View with { Deferred = 2 }, "deferred");
-        GoldenFile.Check(ClusterRecords.Table, "cluster", View with { OAuth = new OAuthView("https://login.example.com/token", "client-1", "events") }, "oauth");
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new NodeReport(178_000_000, [5], [4], [0], [0], [2], 3, 1, 0.2, []) { Warnings = ["The certificate for https ends on 2026-01-09."] }, "warnings");
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            View with { OAuth = new OAuthView("https://login.example.com/token", "client-1", "events") },
+            "oauth");
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new NodeReport(178_000_000, [5], [4], [0], [0], [2], 3, 1, 0.2, [])
+            {
+                Warnings = ["The certificate for https ends on 2026-01-09."]
+            },
+            "warnings");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GenerationStart(4) { Latest = 9 }, "latest");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GenerationStart(4) { Latest = 9, FollowUps = [new RecordRange(5, 7)] }, "follow-ups");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new EventList([Event with { Lesson = new LessonSummary("1000", "Fire safety") }], null), "lesson");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-1", Payload) { ReadAt = 9 }, "read");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-1", Payload) { ReadAt = 9, AcceptedAt = At }, "accepted");
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-1", Payload) { ReadAt = 9, AcceptedAt = At, Number = 7 }, "number");
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new EventFound(Event with { Number = 7 }, 7, "https://example.com", true, Payload) { CompleteUntil = 6 }, "number");
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new ReplayDeliveredEvent(Id, "event-1", Payload) { ReadAt = 9, AcceptedAt = At, Number = 7 },
+            "number");
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new EventFound(Event with { Number = 7 }, 7, "https://example.com", true, Payload) { CompleteUntil = 6 },
+            "number");
         var found = new EventFound(null, 7, "https://example.com", true, default)
         {
             SigningSecrets = [new Secret("CfDJ8-new") { IsEncrypted = true }],
@@ -198,7 +261,15 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", found, "secrets");
         var transcript = new HttpTranscript(new HttpMessageText("POST / HTTP/1.1", [new HttpHeaderText("Authorization", "[secret]")], "{}"), null);
         GoldenFile.Check(
-            ClusterRecords.Table, "cluster", new TestSent("test-1", new PostResult(Outcome.Failed, null, "No answer.", "", null, true, At, TimeSpan.FromSeconds(15)) { Transcript = transcript }), "transcript");
+            ClusterRecords.Table,
+            "cluster",
+            new TestSent(
+                "test-1",
+                new PostResult(Outcome.Failed, null, "No answer.", "", null, true, At, TimeSpan.FromSeconds(15))
+                {
+                    Transcript = transcript
+                }),
+            "transcript");
     }
 
     [Fact]

@@ -19,7 +19,9 @@ public sealed class DatabaseFileTests : IDisposable
         DatabaseFile.Inspect(options)!.Log(_log);
         _folder.OpenDatabase();
         DatabaseFile.Inspect(options)!.Log(_log);
-        Assert.Equal([$"Created SQLite database {_folder.File}", $"Using SQLite database {_folder.File}"], _log.Collector.GetSnapshot().Select(line => line.Message));
+        Assert.Equal(
+            [$"Created SQLite database {_folder.File}", $"Using SQLite database {_folder.File}"],
+            _log.Collector.GetSnapshot().Select(line => line.Message));
     }
 
     [Fact]

@@ -206,7 +206,12 @@ public sealed class OptionsTests
     [InlineData("postgresql.15", "PostgreSQL.15")]
     [InlineData("MariaDB", "MySql.8.0")]
     public void Provider_accepts_common_aliases(string written, string provider) =>
-        Assert.Equal(provider, Valid(("Persistence:Provider", written), ("Persistence:ConnectionString", provider == "SQLite.MS" ? "" : "Host=db;Database=webhook")).Persistence.Provider);
+        Assert.Equal(
+            provider,
+            Valid(
+                ("Persistence:Provider", written),
+                ("Persistence:ConnectionString",
+                    provider == "SQLite.MS" ? "" : "Host=db;Database=webhook")).Persistence.Provider);
 
     [Theory]
     [InlineData("Http:TrustedProxies:0", "10.1.0.5")]
@@ -284,7 +289,9 @@ public sealed class OptionsTests
     [InlineData("PostgreSQL.15", "postgres://webhook:secret@db/webhook?sslmode=require", "is a URL")]
     [InlineData("SQLite.MS", "mysql2://webhook:secret@db/webhook", "is a URL")]
     public void Database_server_requires_a_complete_connection_string(string provider, string text, string fault) => Assert.StartsWith(
-        $"Webhook:Persistence:ConnectionString {fault}", Assert.Single(Faults(("Persistence:Provider", provider), ("Persistence:ConnectionString", text))), StringComparison.Ordinal);
+        $"Webhook:Persistence:ConnectionString {fault}",
+        Assert.Single(Faults(("Persistence:Provider", provider), ("Persistence:ConnectionString", text))),
+        StringComparison.Ordinal);
 
     [Theory]
     [InlineData("PostgreSQL.15", "Host=db;Database=webhook", true)]
@@ -327,7 +334,12 @@ public sealed class OptionsTests
     [Fact]
     public void Cluster_across_machines_cannot_use_SQLite()
     {
-        (string, string)[] settings = [("Remoting:PublicHostName", "node-1"), ("Cluster:SeedNodes:0", "akka.tcp://webhook@node-1:4053"), ("Cluster:SeedNodes:1", "akka.tcp://webhook@node-2:4053")];
+        (string, string)[] settings =
+        [
+            ("Remoting:PublicHostName", "node-1"),
+            ("Cluster:SeedNodes:0", "akka.tcp://webhook@node-1:4053"),
+            ("Cluster:SeedNodes:1", "akka.tcp://webhook@node-2:4053")
+        ];
         var fault = Assert.Single(Faults(settings));
         Assert.StartsWith("Webhook:Persistence:Provider ", fault, StringComparison.Ordinal);
         Assert.Contains("SeedNodes:1", fault, StringComparison.Ordinal);
@@ -348,7 +360,10 @@ public sealed class OptionsTests
     [Fact]
     public void HTTPS_URL_requires_a_certificate()
     {
-        Assert.StartsWith("Webhook:Http:Url uses HTTPS, but no certificate", Assert.Single(Faults(("Http:Url", "https://127.0.0.1:8443"))), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Webhook:Http:Url uses HTTPS, but no certificate",
+            Assert.Single(Faults(("Http:Url", "https://127.0.0.1:8443"))),
+            StringComparison.Ordinal);
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection([new("Webhook:Http:Url", "https://127.0.0.1:8443"), new("Kestrel:Certificates:Default:Path", "node.pfx")]).Build();
         Assert.Empty(OptionsReader.Read(configuration).Errors);

@@ -65,7 +65,10 @@ public sealed class LessonGatewayTests : TestKit
     public void An_oversized_payload_is_rejected_without_a_lookup(string subscriptionId)
     {
         var sample = Lessons.Sample(subscriptionId, "event-1");
-        Tell(LessonPayload.ToRendered(sample with { User = sample.User with { CustomFields = new CustomFields().Add("large", new string('x', Limits.PayloadBytes)) } }));
+        Tell(LessonPayload.ToRendered(sample with
+        {
+            User = sample.User with { CustomFields = new CustomFields().Add("large", new string('x', Limits.PayloadBytes)) }
+        }));
         AssertRejected(RejectReason.TooLarge, "");
         Assert.False(_journal.HasMessages);
     }

@@ -15,7 +15,12 @@ public sealed class OptionalFieldTests(SharedNode shared) : IClassFixture<Shared
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(id, endpoint.Url);
         await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [shared.Node.Address] });
-        var lesson = new LessonCompleted(id, "event-1", new User("1", "N", ""), new Lesson("2", "T"), new DateTimeOffset(2015, 4, 28, 14, 36, 24, TimeSpan.Zero))
+        var lesson = new LessonCompleted(
+            id,
+            "event-1",
+            new User("1", "N", ""),
+            new Lesson("2", "T"),
+            new DateTimeOffset(2015, 4, 28, 14, 36, 24, TimeSpan.Zero))
         {
             Score = 0.875m,
             ScorePercent = 87.5m,

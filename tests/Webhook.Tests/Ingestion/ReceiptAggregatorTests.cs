@@ -43,7 +43,9 @@ public sealed class ReceiptAggregatorTests : TestKit
     public void Receipts_with_long_details_still_fit_into_a_frame()
     {
         var receiver = ReceiverFor(_sender);
-        var receipts = Enumerable.Range(0, 1_000).Select(i => new Rejected("customer-1", $"{i}", RejectReason.Invalid, "user", new string('é', 3_000))).ToList();
+        var receipts = Enumerable.Range(0, 1_000)
+            .Select(i => new Rejected("customer-1", $"{i}", RejectReason.Invalid, "user", new string('é', 3_000)))
+            .ToList();
         receipts.ForEach(r => receiver.Tell(r));
         for (var arrived = 0; arrived < receipts.Count;)
         {

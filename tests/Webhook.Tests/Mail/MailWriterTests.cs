@@ -12,7 +12,8 @@ public sealed class MailWriterTests
     private const string LogoUrl = "https://webhooks.example.com/logo";
 
     private static readonly DateTimeOffset Now = new(2026, 1, 31, 9, 0, 0, TimeSpan.Zero);
-    private static readonly SubscriptionView View = new("customer-1", 1, "https://example.com/hook", false, false, 1, Phase.Idle, 0, 0, 0, null, null, "127.0.0.1:4053");
+    private static readonly SubscriptionView View = new(
+        "customer-1", 1, "https://example.com/hook", false, false, 1, Phase.Idle, 0, 0, 0, null, null, "127.0.0.1:4053");
     private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), false);
     private static readonly AttemptRecord Refusal = new("event-1", 1, Now, 1, Outcome.Refused, 422, null, "employee number is required", false);
 
@@ -79,7 +80,9 @@ public sealed class MailWriterTests
         var brand = new MailBrand("Learn & Co", Accent: "#7a1fa2", Logo: new MailLogo([1, 2, 3], "image/png", LogoUrl));
         using var mail = Write(CustomerNotice.Outage, View, Refusal, brand: brand);
         var image = Assert.Single(mail.BodyParts.OfType<MimePart>(), part => part.ContentType.MimeType == "image/png");
-        Assert.All([$"src=\"cid:{image.ContentId}\"", "background:#7a1fa2", "Learn &amp; Co"], text => Assert.Contains(text, mail.HtmlBody, StringComparison.Ordinal));
+        Assert.All(
+            [$"src=\"cid:{image.ContentId}\"", "background:#7a1fa2", "Learn &amp; Co"],
+            text => Assert.Contains(text, mail.HtmlBody, StringComparison.Ordinal));
         Assert.Empty(mail.Attachments);
     }
 

@@ -87,7 +87,8 @@ public abstract class PluginSpec : IAsyncLifetime
         {
             var (records, _) = Replay(replay.From, replay.To, replay.Max);
             Assert.Equal(replay.Expected, records.Select(r => r.SequenceNr));
-            Assert.All(records, r => Assert.Equal((Id, $"event-{r.SequenceNr}", Writer, false), (r.PersistenceId, (string)r.Payload, r.WriterGuid, r.IsDeleted)));
+            Assert.All(records, r => Assert.Equal(
+                (Id, $"event-{r.SequenceNr}", Writer, false), (r.PersistenceId, (string)r.Payload, r.WriterGuid, r.IsDeleted)));
         });
     }
 

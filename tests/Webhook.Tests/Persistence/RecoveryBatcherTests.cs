@@ -52,7 +52,9 @@ public sealed class RecoveryBatcherTests
     [InlineData(true)]
     public async Task Unreadable_actor_does_not_block_other_recoveries(bool isRefusedByServer)
     {
-        _failure = isRefusedByServer ? new PostgresException("could not read block", "ERROR", "ERROR", PostgresErrorCodes.IoError) : new InvalidCastException("a row that nobody can read");
+        _failure = isRefusedByServer
+            ? new PostgresException("could not read block", "ERROR", "ERROR", PostgresErrorCodes.IoError)
+            : new InvalidCastException("a row that nobody can read");
         var (_, waiting) = await UnderWayAsync(["a", "bad", "c"]);
         Assert.Equal(HashOf("a"), (await waiting[0]).Highest);
         Assert.Same(_failure, await Record.ExceptionAsync(() => waiting[1]));
@@ -85,7 +87,10 @@ public sealed class RecoveryBatcherTests
         _clock.Advance(TimeSpan.FromMilliseconds(1));
         await AssertGivenUpAsync(first);
         // The timeout starts when the read does.
-        await Eventually.TrueAsync(() => _read.Count == RecoveryBatcher.ReadLimit + 1, () => $"the next read begins; there were {_read.Count}", TimeSpan.FromSeconds(10));
+        await Eventually.TrueAsync(
+            () => _read.Count == RecoveryBatcher.ReadLimit + 1,
+            () => $"the next read begins; there were {_read.Count}",
+            TimeSpan.FromSeconds(10));
         Assert.DoesNotContain(shared, one => one.IsCompleted);
         _clock.Advance(RecoveryBatcher.Timeout);
         await AssertGivenUpAsync(shared);

@@ -24,7 +24,8 @@ public sealed class SqliteSchemaTests : IDisposable
 
         Assert.Equal(
             ["journal_uq", "sqlite_autoindex_snapshot_1"],
-            await connection.QueryToListAsync<string>("SELECT name FROM sqlite_master WHERE type = 'index' AND tbl_name IN ('journal', 'snapshot') ORDER BY name"));
+            await connection.QueryToListAsync<string>(
+                "SELECT name FROM sqlite_master WHERE type = 'index' AND tbl_name IN ('journal', 'snapshot') ORDER BY name"));
     }
 
     [Fact]

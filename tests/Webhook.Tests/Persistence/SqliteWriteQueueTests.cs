@@ -242,7 +242,10 @@ public sealed class SqliteWriteQueueTests : IDisposable
         command.CommandText = "SELECT persistence_id, created, message, manifest, identifier, writer_uuid, deleted FROM journal";
         using var reader = command.ExecuteReader();
         Assert.True(reader.Read());
-        Assert.Equal((longId, long.MaxValue, "", int.MaxValue, "w\0w", 0), (reader.GetString(0), reader.GetInt64(1), reader.GetString(3), reader.GetInt32(4), reader.GetString(5), reader.GetInt32(6)));
+        Assert.Equal(
+            (longId, long.MaxValue, "", int.MaxValue, "w\0w", 0),
+            (reader.GetString(0), reader.GetInt64(1), reader.GetString(3), reader.GetInt32(4), reader.GetString(5),
+                reader.GetInt32(6)));
         Assert.Equal([], reader.GetFieldValue<byte[]>(2));
     }
 

@@ -139,7 +139,13 @@ public sealed class WriteBatcherTests
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("z", 1)]);
         await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
-        Task[] others = [WriteAsync(batches, [Row("c", 7), Row("c", 8)]), WriteAsync(batches, [Row("B", 1)]), WriteAsync(batches, [Row("a", 5)]), WriteAsync(batches, [Row("c", 9)])];
+        Task[] others =
+        [
+            WriteAsync(batches, [Row("c", 7), Row("c", 8)]),
+            WriteAsync(batches, [Row("B", 1)]),
+            WriteAsync(batches, [Row("a", 5)]),
+            WriteAsync(batches, [Row("c", 9)])
+        ];
         _gate.SetResult();
         await Task.WhenAll([first, .. others]).WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal([("B", 1), ("a", 5), ("c", 7), ("c", 8), ("c", 9)], _inserted.Last().Select(r => (r.PersistenceId, r.SequenceNumber)));

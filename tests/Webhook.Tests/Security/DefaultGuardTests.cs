@@ -40,7 +40,10 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
         if (usesOAuth)
         {
             await _node.OkAsync(
-                HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(new { oauth = new { token_url = url, client_id = "a", client_secret = "secret-of-this-test" } }));
+                HttpMethod.Put,
+                $"/v1/subscriptions/{id}",
+                JsonSerializer.Serialize(
+                    new { oauth = new { token_url = url, client_id = "a", client_secret = "secret-of-this-test" } }));
         }
 
         await _node.SendAsync(id, "event-1");
@@ -63,7 +66,9 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
     {
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(_node.Http, method, path));
         Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, method, path, ("Host", "other.example"), ("X-Forwarded-Host", "localhost")));
-        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, method, path, ("Origin", "http://localhost:1"), ("X-Forwarded-Host", "localhost:1")));
+        Assert.Equal(
+            HttpStatusCode.BadRequest,
+            await StatusAsync(_node.Http, method, path, ("Origin", "http://localhost:1"), ("X-Forwarded-Host", "localhost:1")));
     }
 
     [Fact]

@@ -193,5 +193,6 @@ public sealed class SessionTests : IDisposable
     private ClaimsIdentity Customer(string id, int revocations = 0) =>
         CustomerSession.Create(new CustomerLink(id, 1, "ops", revocations), _clock.GetUtcNow().AddDays(7), _clock.GetUtcNow());
 
-    private async Task<List<ClaimsIdentity>> LiveAsync(params ClaimsIdentity[] sessions) => [.. (await _sessions.RevalidateAsync(new ClaimsPrincipal(sessions))).Identities];
+    private async Task<List<ClaimsIdentity>> LiveAsync(params ClaimsIdentity[] sessions) =>
+        [.. (await _sessions.RevalidateAsync(new ClaimsPrincipal(sessions))).Identities];
 }

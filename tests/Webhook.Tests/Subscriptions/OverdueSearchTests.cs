@@ -45,7 +45,11 @@ public sealed class OverdueSearchTests : IDisposable
         ]);
         await using (var connection = database.Connect())
         {
-            foreach (var (id, number, at) in new[] { ("stale", 6, start), ("busy", 6, start), ("busy", 7, now.AddMinutes(-2)), ("empty", 5, start), ("paused", 5, start) })
+            foreach (var (id, number, at) in new[]
+            {
+                ("stale", 6, start), ("busy", 6, start), ("busy", 7, now.AddMinutes(-2)), ("empty", 5, start),
+                ("paused", 5, start)
+            })
             {
                 await connection.InsertAsync(new JournalRecord
                 {

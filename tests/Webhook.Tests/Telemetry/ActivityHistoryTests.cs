@@ -50,7 +50,10 @@ public sealed class ActivityHistoryTests : IDisposable
         _meter.RecordLateness(TimeSpan.FromSeconds(9));
         _meter.JournalFailed();
         var (_, counts) = _history.Read();
-        Assert.Equal((1, 0, 1, 1), (counts(NodeActivity.Delivered)[0], counts(NodeActivity.Failed)[0], counts(NodeActivity.Late)[0], counts(NodeActivity.JournalFailures)[0]));
+        Assert.Equal(
+            (1, 0, 1, 1),
+            (counts(NodeActivity.Delivered)[0], counts(NodeActivity.Failed)[0], counts(NodeActivity.Late)[0],
+                counts(NodeActivity.JournalFailures)[0]));
     }
 
     [Fact]

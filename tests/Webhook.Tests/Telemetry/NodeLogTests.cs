@@ -24,7 +24,9 @@ public sealed partial class NodeLogTests
             Launcher = OperatingSystem.IsLinux() ? ["env", "--default-signal=HUP"] : [],
         });
         await node.StartAsync();
-        await Eventually.TrueAsync(() => node.Output.Contains($"Node is ready. Dashboard: {node.Setup.Url}", StringComparison.Ordinal), () => $"it names its dashboard; {node.Output}");
+        await Eventually.TrueAsync(
+            () => node.Output.Contains($"Node is ready. Dashboard: {node.Setup.Url}", StringComparison.Ordinal),
+            () => $"it names its dashboard; {node.Output}");
         Assert.Contains($".NET {Environment.Version}", node.Output, StringComparison.Ordinal);
 
         await using (var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [node.ContactPoint] }))

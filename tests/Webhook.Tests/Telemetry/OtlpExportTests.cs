@@ -22,7 +22,12 @@ public sealed class OtlpExportTests
     [InlineData("traces", "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT=/v1/traces", "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL=http/protobuf")]
     [InlineData("logs", "OTEL_EXPORTER_OTLP_LOGS_ENDPOINT=/v1/logs", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf")]
     [InlineData("metrics, traces", "OTEL_EXPORTER_OTLP_ENDPOINT=/", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", "OTEL_LOGS_EXPORTER=none")]
-    [InlineData("metrics", "OTEL_EXPORTER_OTLP_ENDPOINT=/", "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf", "OTEL_LOGS_EXPORTER=none", "OTEL_TRACES_EXPORTER=none")]
+    [InlineData(
+        "metrics",
+        "OTEL_EXPORTER_OTLP_ENDPOINT=/",
+        "OTEL_EXPORTER_OTLP_PROTOCOL=http/protobuf",
+        "OTEL_LOGS_EXPORTER=none",
+        "OTEL_TRACES_EXPORTER=none")]
     public async Task The_signals_that_the_variables_ask_for_are_exported_and_no_others(string expected, params string[] variables)
     {
         await using var receiver = await OtlpReceiver.StartAsync();

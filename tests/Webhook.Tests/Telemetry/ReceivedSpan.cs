@@ -4,7 +4,9 @@ using static Webhook.Tests.Telemetry.OtlpFields;
 namespace Webhook.Tests.Telemetry;
 
 /// <summary>A span as OTLP carries it; ids in lower-case hex.</summary>
-internal sealed record ReceivedSpan(string Name, string TraceId, string SpanId, string ParentId, IReadOnlyDictionary<string, string> Tags, IReadOnlyList<string> Links)
+internal sealed record ReceivedSpan(
+    string Name, string TraceId, string SpanId, string ParentId, IReadOnlyDictionary<string, string> Tags,
+    IReadOnlyList<string> Links)
 {
     /// <summary>The span's <c>traceparent</c> header, without the trailing flags.</summary>
     public string TraceParent => $"00-{TraceId}-{SpanId}";

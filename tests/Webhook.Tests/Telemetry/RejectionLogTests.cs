@@ -27,7 +27,11 @@ public sealed class RejectionLogTests : IDisposable
     }
 
     [Theory]
-    [InlineData("customer-1", "event-1", """{"user":{"id":"1","name":"A"},"lesson":{"id":"1","title":"T"},"completed_at":"ann@example.com"}""", "customer-1.*event-1.*Invalid.*completed_at")]
+    [InlineData(
+        "customer-1",
+        "event-1",
+        """{"user":{"id":"1","name":"A"},"lesson":{"id":"1","title":"T"},"completed_at":"ann@example.com"}""",
+        "customer-1.*event-1.*Invalid.*completed_at")]
     [InlineData("customer-1", "event-1", """{"ann@example.com":1}""", "customer-1.*event-1.*Invalid")]
     [InlineData("customer-1", "ann@example.com", "{}", "customer-1.*Invalid.*event_id")]
     [InlineData("ann@example.com", "event-1", "{}", "event-1.*Invalid.*subscription_id")]
@@ -35,7 +39,10 @@ public sealed class RejectionLogTests : IDisposable
     {
         _log.Record(EventCheck.Check(new RenderedEvent(subscription, eventId, System.Text.Encoding.UTF8.GetBytes(payload))).Fault!);
         Assert.Matches(line, Assert.Single(_lines));
-        Assert.DoesNotContain("ann@", string.Join(' ', [.. _lines, .. _log.Warnings, .. _stored.Select(rejected => rejected.ToString())]), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "ann@",
+            string.Join(' ', [.. _lines, .. _log.Warnings, .. _stored.Select(rejected => rejected.ToString())]),
+            StringComparison.Ordinal);
     }
 
     [Theory]

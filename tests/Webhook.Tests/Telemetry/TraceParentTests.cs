@@ -36,10 +36,16 @@ public sealed class TraceParentTests
         Assert.Equal(Parent, ((AcceptEvent)Copy(ClusterRecords.Table, new AcceptEvent("a", "e", "{}"u8.ToArray()) { TraceParent = Parent })).TraceParent);
         var accepted = (EventAccepted)Copy(JournalRecords.Table, new EventAccepted("e", At, "{}"u8.ToArray()) { TraceParent = Parent });
         Assert.Equal(Parent, accepted.TraceParent);
-        var state = new SubscriptionEvent[] { new SubscriptionCreated(1, new SubscriptionSettings("https://example.com", null, 1, null, null, null), At), accepted }
+        var state = new SubscriptionEvent[]
+        {
+            new SubscriptionCreated(1, new SubscriptionSettings("https://example.com", null, 1, null, null, null), At), accepted
+        }
             .Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply);
         Assert.Equal(Parent, ((SubscriptionSnapshot)Copy(JournalRecords.Table, new SubscriptionSnapshot(state, []))).State.Held.Find("e")!.TraceParent);
-        Assert.DoesNotContain("trace", System.Text.Encoding.UTF8.GetString(MessagesSerializer.Table.Write(rendered with { TraceParent = null })), StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "trace",
+            System.Text.Encoding.UTF8.GetString(MessagesSerializer.Table.Write(rendered with { TraceParent = null })),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -63,7 +63,11 @@ public sealed class TlsSettingsRulesTests
             (Client.Pem + Other.Key, Client.Key, "client_certificate", "several"),
         })
         {
-            var rejection = Normalize(SettingsChange.None with { ClientCertificate = certificate, ClientKey = key is null ? null : new Secret(key) }).Rejection!;
+            var rejection = Normalize(SettingsChange.None with
+            {
+                ClientCertificate = certificate,
+                ClientKey = key is null ? null : new Secret(key)
+            }).Rejection!;
             Assert.Equal(field, rejection.Field);
             Assert.Contains(word, rejection.Detail, StringComparison.Ordinal);
         }
@@ -159,7 +163,12 @@ public sealed class TlsSettingsRulesTests
     [Fact]
     public void Encrypted_files_need_their_password()
     {
-        foreach (var file in new[] { Client.ToPkcs12("pässword"), Encoding.UTF8.GetBytes(Client.Pem + EncryptedKey()), [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(EncryptedKey() + Client.Pem)] })
+        foreach (var file in new[]
+        {
+            Client.ToPkcs12("pässword"),
+            Encoding.UTF8.GetBytes(Client.Pem + EncryptedKey()),
+            [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(EncryptedKey() + Client.Pem)]
+        })
         {
             var read = CertificateFile.Read(file, "pässword");
             Assert.Equal(Client.Pem, read.Certificates);
@@ -179,7 +188,10 @@ public sealed class TlsSettingsRulesTests
             for (var i = 0; i < file.Length; i += 7)
             {
                 byte[] flipped = [.. file[..i], (byte)~file[i], .. file[(i + 1)..]];
-                Assert.All([file[..i], flipped], damaged => Assert.True(Record.Exception(() => CertificateFile.Read(damaged, null)) is null or FormatException));
+                Assert.All(
+                    [file[..i], flipped],
+                    damaged => Assert.True(
+                        Record.Exception(() => CertificateFile.Read(damaged, null)) is null or FormatException));
             }
         }
     }

@@ -43,7 +43,8 @@ public sealed class CheckSequenceTests
     [InlineData(false, true, false, "wrong_signature", true)]
     [InlineData(false, true, true, "wrong_signature", false)]
     [InlineData(true, true, false, "missing_authorization,wrong_signature", true)]
-    public async Task The_warning_requires_an_accepted_request_without_any_valid_credential(bool hasAuthorization, bool isSigned, bool hasKey, string flaws, bool isOpen)
+    public async Task The_warning_requires_an_accepted_request_without_any_valid_credential(
+        bool hasAuthorization, bool isSigned, bool hasKey, string flaws, bool isOpen)
     {
         var settings = Bare with
         {
@@ -59,7 +60,10 @@ public sealed class CheckSequenceTests
     [Fact]
     public async Task An_endpoint_that_accepts_either_credential_is_not_called_open()
     {
-        var result = await RunAsync(Both, r => Response((r.Settings.Authorization is not null && !r.HasWrongAuthorization) || r.Settings.SigningSecret == Both.SigningSecret ? 200 : 401));
+        var result = await RunAsync(Both, r => Response(
+            (r.Settings.Authorization is not null && !r.HasWrongAuthorization) || r.Settings.SigningSecret == Both.SigningSecret
+                ? 200
+                : 401));
         Assert.Equal(("missing_authorization,wrong_authorization,wrong_signature,missing_signature,old_timestamp", null), (Failed(result), result.Warning));
     }
 
@@ -105,7 +109,11 @@ public sealed class CheckSequenceTests
     [InlineData(null)]
     public async Task A_rate_limit_neither_hides_a_flaw_nor_causes_a_failure(int? status)
     {
-        string[] flaws = ["", "minimal_event", "large_event", "escaped_text", "duplicate_event", "several_signatures", "missing_authorization", "wrong_authorization", "wrong_signature", "missing_signature", "old_timestamp"];
+        string[] flaws =
+        [
+            "", "minimal_event", "large_event", "escaped_text", "duplicate_event", "several_signatures", "missing_authorization",
+            "wrong_authorization", "wrong_signature", "missing_signature", "old_timestamp"
+        ];
         // Each request takes 10 ms, so the shortest periods admit every second or third request.
         foreach (var period in new[] { 15, 25, 35, 100, 1_000, 2_000, 6_000, 60_000 })
         {
@@ -258,7 +266,8 @@ public sealed class CheckSequenceTests
             var isForged = !Equals(request.Settings.Headers, settings.Headers)
                 || (!Lacks("missing_authorization") && request.Settings.Authorization != settings.Authorization)
                 || (!Lacks("wrong_authorization") && request.HasWrongAuthorization)
-                || (!Lacks(request.Settings.SigningSecret is null ? "missing_signature" : "wrong_signature") && request.Settings.SigningSecret != settings.SigningSecret)
+                || (!Lacks(request.Settings.SigningSecret is null ? "missing_signature" : "wrong_signature")
+                    && request.Settings.SigningSecret != settings.SigningSecret)
                 || (Lacks("several_signatures") && request.HasUnknownSignature)
                 || (!Lacks("old_timestamp") && request.Age > TimeSpan.FromMinutes(5));
             var isRefused = (Lacks("minimal_event") && !Encoding.UTF8.GetString(request.Payload.Span).Contains("score_percent", StringComparison.Ordinal))
@@ -279,5 +288,10 @@ public sealed class CheckSequenceTests
     private static string Failed(EndpointChecked result) => string.Join(',', result.Checks.Where(check => !check.Passed).Select(check => check.Name));
 
     private static PostResult Response(int? status) =>
-        new(status is { } code ? AttemptRules.Classify(code) : Outcome.Failed, status, null, "", null, false, TestSubscription.Epoch, TimeSpan.Zero) { Reached = status is not null };
+        new(
+            status is { } code ? AttemptRules.Classify(code) : Outcome.Failed, status, null, "", null, false,
+            TestSubscription.Epoch, TimeSpan.Zero)
+        {
+            Reached = status is not null
+        };
 }

@@ -137,7 +137,10 @@ public sealed class EventComparisonTests
                     DifferenceKind.Missing => Separates(field, value => value is null) || Separates(field, string.IsNullOrEmpty),
                     DifferenceKind.Empty => Separates(field, value => value?.Length == 0) || Separates(field, string.IsNullOrEmpty),
                     DifferenceKind.Additional => Separates(field, value => value?.Length > 0),
-                    DifferenceKind.Longer => Separates(field, value => value?.Length > int.Parse(Regex.Match(text, "more than (\\d+)").Groups[1].Value, CultureInfo.InvariantCulture)),
+                    DifferenceKind.Longer => Separates(
+                        field,
+                        value => value?.Length
+                            > int.Parse(Regex.Match(text, "more than (\\d+)").Groups[1].Value, CultureInfo.InvariantCulture)),
                     _ => true,
                 });
 
@@ -167,7 +170,10 @@ public sealed class EventComparisonTests
             iter: 2_000);
 
     private static List<JsonElement> Of(IEnumerable<string?[]> events) =>
-        [.. events.Select(e => JsonSerializer.SerializeToElement(e.Index().Where(f => f.Item is not null).ToDictionary(f => $"{(char)('a' + f.Index)}", f => f.Item)))];
+    [
+        .. events.Select(e => JsonSerializer.SerializeToElement(
+            e.Index().Where(f => f.Item is not null).ToDictionary(f => $"{(char)('a' + f.Index)}", f => f.Item)))
+    ];
 
     private static List<string> Say(IReadOnlyCollection<JsonElement> refused, IReadOnlyCollection<JsonElement> accepted) =>
         [.. EventComparison.Find(refused, accepted).Select(difference => difference.Text)];

@@ -34,7 +34,10 @@ public sealed class RedirectRulesTests
     [InlineData(Hook)]
     [InlineData("https://example.com/hook?AspxAutoDetectCookieSupport=1")]
     public void A_redirect_loop_with_a_cookie_is_diagnosed(string to) =>
-        Assert.Contains("requires a cookie", RedirectRules.Explain(new EndpointRedirect(302, new Uri(Hook), new Uri(to), SetsCookie: true)).Advice, StringComparison.Ordinal);
+        Assert.Contains(
+            "requires a cookie",
+            RedirectRules.Explain(new EndpointRedirect(302, new Uri(Hook), new Uri(to), SetsCookie: true)).Advice,
+            StringComparison.Ordinal);
 
     [Theory]
     [InlineData(302, Hook, "https://example.com/hook/")]

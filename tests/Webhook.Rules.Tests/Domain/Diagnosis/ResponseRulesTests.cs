@@ -6,28 +6,64 @@ namespace Webhook.Tests.Domain;
 public sealed class ResponseRulesTests
 {
     [Theory]
-    [InlineData(404, """{"code":404,"message":"The requested webhook \"a\" is not registered.","hint":"Click the 'Execute workflow' button on the canvas, then try again. (In test mode, the webhook only works for one call after you click this button)"}""", ErrorKind.WrongUrl, "production URL")]
-    [InlineData(404, """{"code":404,"message":"The requested webhook \"POST a\" is not registered.","hint":"The workflow must be active for a production URL to run successfully."}""", ErrorKind.EndpointSetup, "disabled")]
+    [InlineData(
+        404,
+        """{"code":404,"message":"The requested webhook \"a\" is not registered.","hint":"Click the 'Execute workflow' button on the canvas, then try again. (In test mode, the webhook only works for one call after you click this button)"}""",
+        ErrorKind.WrongUrl,
+        "production URL")]
+    [InlineData(
+        404,
+        """{"code":404,"message":"The requested webhook \"POST a\" is not registered.","hint":"The workflow must be active for a production URL to run successfully."}""",
+        ErrorKind.EndpointSetup,
+        "disabled")]
     [InlineData(404, "This webhook is not registered for POST requests.", ErrorKind.EndpointSetup, "Allow POST")]
     [InlineData(500, """{"code":0,"message":"No item to return was found"}""", ErrorKind.EndpointSetup, "No Response Body")]
     [InlineData(410, "There is no scenario listening for this webhook.", ErrorKind.EndpointSetup, "disabled")]
     [InlineData(400, "Queue is full.", ErrorKind.EndpointSetup, "scenario")]
     [InlineData(404, "The endpoint a.ngrok-free.app is offline. ERR_NGROK_3200", ErrorKind.EndpointSetup, "tunnel")]
-    [InlineData(401, """{"error":{"code":"DirectApiAuthorizationRequired","message":"The request must be authenticated only by Shared Access scheme."}}""", ErrorKind.WrongUrl, "sig=")]
-    [InlineData(401, """{"error":{"code":"DirectApiAuthorizationRequired","message":"The request must be authenticated only by OAuth authorization scheme."}}""", ErrorKind.WrongUrl, "organization")]
+    [InlineData(
+        401,
+        """{"error":{"code":"DirectApiAuthorizationRequired","message":"The request must be authenticated only by Shared Access scheme."}}""",
+        ErrorKind.WrongUrl,
+        "sig=")]
+    [InlineData(
+        401,
+        """{"error":{"code":"DirectApiAuthorizationRequired","message":"The request must be authenticated only by OAuth authorization scheme."}}""",
+        ErrorKind.WrongUrl,
+        "organization")]
     [InlineData(403, """{"message":"Missing Authentication Token"}""", ErrorKind.WrongUrl, "no route")]
     [InlineData(404, """{"message":"no Route matched with those values"}""", ErrorKind.WrongUrl, "no route")]
-    [InlineData(401, """{ "statusCode": 401, "message": "Access denied due to missing subscription key. Make sure to include subscription key when making requests to an API." }""", ErrorKind.WrongAuthorization, "custom header")]
+    [InlineData(
+        401,
+        """{ "statusCode": 401, "message": "Access denied due to missing subscription key. Make sure to include subscription key when making requests to an API." }""",
+        ErrorKind.WrongAuthorization,
+        "custom header")]
     [InlineData(400, "400 The plain HTTP request was sent to HTTPS port nginx", ErrorKind.WrongUrl, "https://")]
     [InlineData(400, "Client sent an HTTP request to an HTTPS server.\n", ErrorKind.WrongUrl, "https://")]
     [InlineData(400, "400 No required SSL certificate was sent nginx", ErrorKind.EndpointSetup, "client certificate")]
-    [InlineData(400, "DisallowedHost at /hook Invalid HTTP_HOST header: 'a.example'. You may need to add 'a.example' to ALLOWED_HOSTS.", ErrorKind.EndpointSetup, "host name")]
-    [InlineData(403, "Blocked request. This host (\"a.example\") is not allowed.\nTo allow this host, add \"a.example\" to `server.allowedHosts` in vite.config.js.", ErrorKind.EndpointSetup, "host name")]
-    [InlineData(500, "RuntimeError at /hook You called this URL via POST, but the URL doesn't end in a slash and you have APPEND_SLASH set.", ErrorKind.WrongUrl, "trailing slash")]
+    [InlineData(
+        400,
+        "DisallowedHost at /hook Invalid HTTP_HOST header: 'a.example'. You may need to add 'a.example' to ALLOWED_HOSTS.",
+        ErrorKind.EndpointSetup,
+        "host name")]
+    [InlineData(
+        403,
+        "Blocked request. This host (\"a.example\") is not allowed.\nTo allow this host, add \"a.example\" to `server.allowedHosts` in vite.config.js.",
+        ErrorKind.EndpointSetup,
+        "host name")]
+    [InlineData(
+        500,
+        "RuntimeError at /hook You called this URL via POST, but the URL doesn't end in a slash and you have APPEND_SLASH set.",
+        ErrorKind.WrongUrl,
+        "trailing slash")]
     [InlineData(419, "", ErrorKind.EndpointSetup, "CSRF")]
     [InlineData(403, "403 Forbidden CSRF verification failed. Request aborted.", ErrorKind.EndpointSetup, "CSRF")]
     [InlineData(422, "The change you wanted was rejected (422)", ErrorKind.EndpointSetup, "CSRF")]
-    [InlineData(403, "403 ERROR This distribution is not configured to allow the HTTP request method that was used for this request.", ErrorKind.EndpointSetup, "CDN")]
+    [InlineData(
+        403,
+        "403 ERROR This distribution is not configured to allow the HTTP request method that was used for this request.",
+        ErrorKind.EndpointSetup,
+        "CDN")]
     [InlineData(403, "Attention Required! | Cloudflare: Sorry, you have been blocked", ErrorKind.EndpointSetup, "firewall")]
     [InlineData(403, "Error: Forbidden Your client does not have permission to get URL /hook from this server.", ErrorKind.EndpointSetup, "unauthenticated")]
     [InlineData(400, "no_text", ErrorKind.EndpointSetup, "transformation")]
@@ -36,10 +72,21 @@ public sealed class ResponseRulesTests
         AssertExplains(new EndpointResponse(status, body, false, _ => "", null), kind, advice);
 
     [Theory]
-    [InlineData(401, "Bearer", "", """{"error":{"message":"The request must be authenticated only by Shared Access scheme."}}""", ErrorKind.WrongAuthorization, "Remove the Authorization header")]
-    [InlineData(401, "Basic", "", "The request has SAS authentication scheme, 'Basic' authorization scheme or internal token scheme. Only one scheme should be used.", ErrorKind.WrongAuthorization, "Remove the Authorization header")]
-    [InlineData(403, "Bearer", "", "'[secret]' not a valid key=value pair (missing equal-sign) in Authorization header: 'Bearer [secret]'.", ErrorKind.WrongUrl, "no route")]
-    [InlineData(401, "Bearer", "WWW-Authenticate: Bearer error=\"invalid_token\", error_description=\"The token expired at '01/05/2026 10:00:00'\"", "", ErrorKind.WrongAuthorization, "expired")]
+    [InlineData(
+        401, "Bearer", "", """{"error":{"message":"The request must be authenticated only by Shared Access scheme."}}""",
+        ErrorKind.WrongAuthorization, "Remove the Authorization header")]
+    [InlineData(
+        401, "Basic", "",
+        "The request has SAS authentication scheme, 'Basic' authorization scheme or internal token scheme. Only one scheme should be used.",
+        ErrorKind.WrongAuthorization, "Remove the Authorization header")]
+    [InlineData(
+        403, "Bearer", "",
+        "'[secret]' not a valid key=value pair (missing equal-sign) in Authorization header: 'Bearer [secret]'.",
+        ErrorKind.WrongUrl, "no route")]
+    [InlineData(
+        401, "Bearer",
+        "WWW-Authenticate: Bearer error=\"invalid_token\", error_description=\"The token expired at '01/05/2026 10:00:00'\"", "",
+        ErrorKind.WrongAuthorization, "expired")]
     [InlineData(401, "Bearer", "WWW-Authenticate: Basic realm=\"Restricted\"", "", ErrorKind.WrongAuthorization, "base64")]
     [InlineData(401, "", "WWW-Authenticate: Bearer", "", ErrorKind.WrongAuthorization, "“Bearer”")]
     [InlineData(401, null, "WWW-Authenticate: Basic realm=\"Restricted\"", "", ErrorKind.WrongAuthorization, "user name and password")]
@@ -49,8 +96,17 @@ public sealed class ResponseRulesTests
     [InlineData(403, "Basic", "X-CSRF-Token: Required", "", ErrorKind.EndpointSetup, "CSRF")]
     [InlineData(401, "Bearer", "Server: Apache/2.4.62 (Debian)", "No token", ErrorKind.Other, "CGIPassAuth On")]
     [InlineData(403, "Bearer", "Server: Apache", "Authentication credentials were not provided.", ErrorKind.Other, "WSGIPassAuthorization On")]
-    public void The_diagnosis_considers_the_auth_scheme_and_response_headers(int status, string? scheme, string header, string body, ErrorKind kind, string advice) =>
-        AssertExplains(new EndpointResponse(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme), kind, advice);
+    public void The_diagnosis_considers_the_auth_scheme_and_response_headers(
+        int status, string? scheme, string header, string body, ErrorKind kind, string advice) =>
+        AssertExplains(
+            new EndpointResponse(
+                status,
+                body,
+                false,
+                name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "",
+                scheme),
+            kind,
+            advice);
 
     [Theory]
     [InlineData(401, "Bearer", "Server: nginx", "invalid signature")]
@@ -61,7 +117,12 @@ public sealed class ResponseRulesTests
     [InlineData(500, null, "", "MIDDLEWARE ['django.middleware.csrf.CsrfViewMiddleware']")]
     [InlineData(422, null, "", "ext_uid is unknown")]
     public void An_ordinary_error_response_gets_no_advice(int status, string? scheme, string header, string body) =>
-        Assert.Null(ResponseRules.Explain(new EndpointResponse(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme)));
+        Assert.Null(ResponseRules.Explain(new EndpointResponse(
+            status,
+            body,
+            false,
+            name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "",
+            scheme)));
 
     [Theory]
     [InlineData(true, "Sign in", "web page")]

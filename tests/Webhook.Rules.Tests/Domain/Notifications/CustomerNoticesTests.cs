@@ -14,7 +14,11 @@ public sealed class CustomerNoticesTests
     public void A_customer_gets_an_outage_email_reminders_after_a_day_and_a_week_and_a_recovery_email()
     {
         // Suspended for two minutes, then a new event resumes delivery and three retries fail.
-        var told = Tell(TimeSpan.FromDays(10), at => at < TimeSpan.FromDays(9) ? (at.Minutes % 17 < 2 ? Phase.Suspended : Phase.Waiting, Start) : (Phase.Idle, null));
+        var told = Tell(
+            TimeSpan.FromDays(10),
+            at => at < TimeSpan.FromDays(9)
+                ? (at.Minutes % 17 < 2 ? Phase.Suspended : Phase.Waiting, Start)
+                : (Phase.Idle, null));
         Assert.Equal(
             [
                 (CustomerNotice.Outage, TimeSpan.Zero),
@@ -117,7 +121,12 @@ public sealed class CustomerNoticesTests
     {
         // Each hour, the endpoint works for 30 minutes and the subscription is suspended for the other 30.
         var told = Tell(TimeSpan.FromDays(30), at => at.Minutes < 30 ? (Phase.Suspended, Start + at) : (Phase.Idle, null));
-        Assert.Equal([CustomerNotice.Outage, CustomerNotice.Recovered, CustomerNotice.Outage, CustomerNotice.Recovered, CustomerNotice.Outage], told.Take(5).Select(t => t.Notice));
+        Assert.Equal(
+            [
+                CustomerNotice.Outage, CustomerNotice.Recovered, CustomerNotice.Outage, CustomerNotice.Recovered,
+                CustomerNotice.Outage
+            ],
+            told.Take(5).Select(t => t.Notice));
         Assert.Equal(7, told.Count);
     }
 
@@ -180,7 +189,8 @@ public sealed class CustomerNoticesTests
         CustomerNotices.NextForProblems(new(notifiedAt, null, null), new(phase, null, 0, parked), now, Policy) == CustomerNotice.Parked;
 
     /// <summary>The emails that a customer gets if the sweep runs every minute.</summary>
-    private static List<(CustomerNotice Notice, TimeSpan At)> Tell(TimeSpan length, Func<TimeSpan, (Phase Phase, DateTimeOffset? FailingSince)> endpoint, int queued = 1)
+    private static List<(CustomerNotice Notice, TimeSpan At)> Tell(
+        TimeSpan length, Func<TimeSpan, (Phase Phase, DateTimeOffset? FailingSince)> endpoint, int queued = 1)
     {
         var told = new List<(CustomerNotice, TimeSpan)>();
         CustomerOutage? known = null;

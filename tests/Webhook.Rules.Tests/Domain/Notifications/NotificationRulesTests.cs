@@ -18,7 +18,9 @@ public class NotificationRulesTests
         subscription.Endpoint = _ => End.Ok;
         subscription.Resume();
         subscription.AcceptAll("c", "d");
-        Assert.Equal(["subscription.suspended 1", "subscription.recovered 2"], Types(subscription).Zip(Data(subscription), (type, data) => $"{type} {data.GetProperty("suspensions")}"));
+        Assert.Equal(
+            ["subscription.suspended 1", "subscription.recovered 2"],
+            Types(subscription).Zip(Data(subscription), (type, data) => $"{type} {data.GetProperty("suspensions")}"));
         Assert.Equal(2, subscription.Recorded<OperatorsNotified>().Count);
         Assert.Same(OperatorNotifications.None.Outage, subscription.Durable.Notifications.Outage);
     }
@@ -45,7 +47,10 @@ public class NotificationRulesTests
         subscription.Minutes(15);
         Assert.Equal(["event.parked"], Types(subscription));
         var data = Data(subscription).Single();
-        Assert.Equal(("a", 422, 4, 1), (data.GetProperty("event").GetString(), data.GetProperty("status").GetInt32(), data.GetProperty("attempts").GetInt32(), data.GetProperty("parked").GetInt32()));
+        Assert.Equal(
+            ("a", 422, 4, 1),
+            (data.GetProperty("event").GetString(), data.GetProperty("status").GetInt32(),
+                data.GetProperty("attempts").GetInt32(), data.GetProperty("parked").GetInt32()));
     }
 
     [Fact]
@@ -85,7 +90,10 @@ public class NotificationRulesTests
 
         Assert.Empty(subscription.HandedOver);
         subscription.Accept("205", payload);
-        Assert.Equal((205L * Limits.PayloadBytes, 16L * 1024 * 1024), (Data(subscription).Single().GetProperty("bytes").GetInt64(), Data(subscription).Single().GetProperty("bytes_limit").GetInt64()));
+        Assert.Equal(
+            (205L * Limits.PayloadBytes, 16L * 1024 * 1024),
+            (Data(subscription).Single().GetProperty("bytes").GetInt64(),
+                Data(subscription).Single().GetProperty("bytes_limit").GetInt64()));
     }
 
     [Fact]
@@ -191,7 +199,8 @@ public class NotificationRulesTests
         Assert.Equal(Phase.Suspended, subscription.Phase);
     }
 
-    private static IEnumerable<string> Types(TestSubscription subscription) => subscription.HandedOver.Select(h => Body(h.Payload).GetProperty("type").GetString()!);
+    private static IEnumerable<string> Types(TestSubscription subscription) =>
+        subscription.HandedOver.Select(h => Body(h.Payload).GetProperty("type").GetString()!);
 
     private static IEnumerable<JsonElement> Data(TestSubscription subscription) => subscription.HandedOver.Select(h => Body(h.Payload).GetProperty("data"));
 

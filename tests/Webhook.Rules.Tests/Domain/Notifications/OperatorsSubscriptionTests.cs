@@ -52,7 +52,9 @@ public class OperatorsSubscriptionTests
     [Fact]
     public void Long_subscription_ids_give_distinct_event_ids_within_128_characters()
     {
-        var ids = new[] { new string('a', 128), new string('a', 127) + "b", new string('a', 127) + "." }.Select(id => OperatorsNotified(Created, id).EventId).ToList();
+        var ids = new[] { new string('a', 128), new string('a', 127) + "b", new string('a', 127) + "." }
+            .Select(id => OperatorsNotified(Created, id).EventId)
+            .ToList();
         Assert.Equal(3, ids.Distinct(StringComparer.Ordinal).Count());
         Assert.All(ids, id => Assert.Null(Ids.CheckEventId(id)));
     }
@@ -65,5 +67,6 @@ public class OperatorsSubscriptionTests
     private static SubscriptionState After(SubscriptionState state, SubscriptionCommand command, DateTimeOffset? now = null) =>
         SubscriptionRules.Decide(Policy, state, command, now ?? Created).Events.Aggregate(state, SubscriptionRules.Apply);
 
-    private object Receipt(AcceptEvent command) => Assert.IsType<CommandReply.Direct>(SubscriptionRules.Decide(Policy, _operators, command, Created).Reply).Message;
+    private object Receipt(AcceptEvent command) =>
+        Assert.IsType<CommandReply.Direct>(SubscriptionRules.Decide(Policy, _operators, command, Created).Reply).Message;
 }

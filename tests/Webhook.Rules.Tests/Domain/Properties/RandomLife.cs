@@ -19,10 +19,16 @@ internal sealed class RandomLife
     public static readonly TimeSpan BusyFor = TimeSpan.FromMinutes(7);
 
     private static readonly End[] Ends =
-        [End.Ok, End.Ok, End.Ok, End.Refused, End.Refused, End.Broken, End.Broken, End.Timeout, End.Busy(BusyFor, Busy), End.Unreached, End.Busy(null), End.TransformationFailed];
+    [
+        End.Ok, End.Ok, End.Ok, End.Refused, End.Refused, End.Broken, End.Broken, End.Timeout, End.Busy(BusyFor, Busy),
+        End.Unreached, End.Busy(null), End.TransformationFailed
+    ];
 
     private static readonly TimeSpan[] Spans =
-        [TimeSpan.FromMilliseconds(80), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(31)];
+    [
+        TimeSpan.FromMilliseconds(80), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15), TimeSpan.FromMinutes(1),
+        TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(5), TimeSpan.FromMinutes(31)
+    ];
 
     private readonly bool _jumps;
     private readonly Rules _rules;
@@ -31,7 +37,14 @@ internal sealed class RandomLife
     public RandomLife(int width, int retries, bool jumps, bool waits)
     {
         _jumps = jumps;
-        Subscription = TestSubscription.Active(width, (waits ? TestSubscription.Coalescing : TestSubscription.Standard) with { Retries = retries, EventLimit = 9, Retention = TimeSpan.FromHours(1) });
+        Subscription = TestSubscription.Active(
+            width,
+            (waits ? TestSubscription.Coalescing : TestSubscription.Standard) with
+            {
+                Retries = retries,
+                EventLimit = 9,
+                Retention = TimeSpan.FromHours(1)
+            });
         _rules = new Rules(Subscription) { WasWide = width > 1 };
         Subscription.Watch = _rules.OnStarting;
         Subscription.Operators = Take;
@@ -202,7 +215,9 @@ internal sealed class RandomLife
                 Subscription.Cancel();
                 break;
             default:
-                Subscription.Put(url: number % 4 == 0 ? $"https://example.com/{number % 3}" : TestSubscription.Url, discard: (number % 3) switch { 0 => true, 1 => false, _ => null });
+                Subscription.Put(
+                    url: number % 4 == 0 ? $"https://example.com/{number % 3}" : TestSubscription.Url,
+                    discard: (number % 3) switch { 0 => true, 1 => false, _ => null });
                 break;
         }
     }

@@ -153,7 +153,11 @@ internal sealed partial class Rules
                 failures += isPaced ? 0 : 1;
                 Assert.True(failures <= 1 + subscription.Policy.Retries, "A budget is overdrawn.");
                 Assert.Equal(failed.Consequence == FailureConsequence.Suspend, next.IsSuspended);
-                Assert.True(next.IsSuspended ? failures > subscription.Policy.Retries || failed.Attempt.Status == 422 : failed.Retry!.Number == failures, "A retry has a wrong number.");
+                Assert.True(
+                    next.IsSuspended
+                        ? failures > subscription.Policy.Retries || failed.Attempt.Status == 422
+                        : failed.Retry!.Number == failures,
+                    "A retry has a wrong number.");
             }
             else if (happened is EventsDelivered or EventsAccepted { Delivered: not null } or EventRefused
                 ? next.Retry is null or { Number: 0 }

@@ -55,7 +55,9 @@ internal sealed partial class Rules
             {
                 kind = "parked";
             }
-            else if (!isFull && happened is (EventAccepted or EventsAccepted or DeliveredEventReplayed) && state.Held.Count * 5 >= subscription.Policy.EventLimit * 4)
+            else if (!isFull
+                && happened is (EventAccepted or EventsAccepted or DeliveredEventReplayed)
+                && state.Held.Count * 5 >= subscription.Policy.EventLimit * 4)
             {
                 (kind, isFull) = ("nearly_full", true);
             }

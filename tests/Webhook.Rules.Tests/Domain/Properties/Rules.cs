@@ -38,12 +38,21 @@ internal sealed partial class Rules(TestSubscription subscription)
     public void OnStarting(Post post)
     {
         var state = subscription.Ahead;
-        Assert.True(subscription.Open.All(p => p.EventId != post.EventId || p.Attempt.CreationRecord != post.Attempt.CreationRecord), "An event is POSTed beside itself.");
+        Assert.True(
+            subscription.Open.All(p => p.EventId != post.EventId || p.Attempt.CreationRecord != post.Attempt.CreationRecord),
+            "An event is POSTed beside itself.");
         Assert.DoesNotContain((Lives, post.Attempt.CreationRecord, post.Attempt.Position), Delivered);
         Assert.True(subscription.Open.Count() < state.Settings!.MaxInFlight, "More are in flight than allowed.");
-        Assert.True(subscription.Durable is { IsActive: true, IsPaused: false, IsSuspended: false } && !state.IsStopped, "A POST starts while nothing may be sent.");
-        Assert.True(subscription.Unconfirmed.All(e => e is EventAccepted or EventsDelivered or EventsAccepted or OperatorsNotified), "A POST starts before a record that it rests on.");
-        Assert.True(subscription.Waiting + subscription.Unconfirmed.SelectMany(e => e.Parts).OfType<EventsDelivered>().Sum(e => e.Deliveries.Count) < 64, "Too many successes are unrecorded.");
+        Assert.True(
+            subscription.Durable is { IsActive: true, IsPaused: false, IsSuspended: false } && !state.IsStopped,
+            "A POST starts while nothing may be sent.");
+        Assert.True(
+            subscription.Unconfirmed.All(e => e is EventAccepted or EventsDelivered or EventsAccepted or OperatorsNotified),
+            "A POST starts before a record that it rests on.");
+        Assert.True(
+            subscription.Waiting
+                + subscription.Unconfirmed.SelectMany(e => e.Parts).OfType<EventsDelivered>().Sum(e => e.Deliveries.Count) < 64,
+            "Too many successes are unrecorded.");
         Assert.True(subscription.Durable.Held.Queued.ContainsKey(post.Attempt.Position), "An event is POSTed that is not durable.");
         var aside = state.Held.Queued[post.Attempt.Position].Deferral;
         Assert.True(ClockJumped || aside is null || subscription.Now >= aside.Until, "A refused event comes back early.");
@@ -58,7 +67,8 @@ internal sealed partial class Rules(TestSubscription subscription)
             // A deferred event was POSTed before, possibly at another position if it was dropped and replayed during that
             // attempt.
             Assert.True(
-                state.Held.Queued.Values.TakeWhile(e => e.Position < post.Attempt.Position).All(e => _startedPlaces.Contains(e.Position) || e.Deferral is not null),
+                state.Held.Queued.Values.TakeWhile(e => e.Position < post.Attempt.Position)
+                    .All(e => _startedPlaces.Contains(e.Position) || e.Deferral is not null),
                 "A first POST overtakes an older event's.");
         }
     }
@@ -74,7 +84,10 @@ internal sealed partial class Rules(TestSubscription subscription)
         CheckNothingIsStuck();
         CheckNoWaitIsTooLong();
         Assert.True(subscription.Unanswered == 0 || subscription.Unconfirmed.Any(), "A command is never answered.");
-        Assert.True(subscription.CoalescesUntil is null || subscription.CoalescesUntil - subscription.Elapsed <= TimeSpan.FromMilliseconds(80), "A success waits too long for its record.");
+        Assert.True(
+            subscription.CoalescesUntil is null
+                || subscription.CoalescesUntil - subscription.Elapsed <= TimeSpan.FromMilliseconds(80),
+            "A success waits too long for its record.");
         Assert.True(subscription.Waiting == 0 || subscription.CoalescesUntil is not null || subscription.Unconfirmed.Any(), "A success is never recorded.");
         CheckReplay();
         Assert.True(subscription.Durable.Held.Count <= subscription.Policy.EventLimit, "More is held than allowed.");

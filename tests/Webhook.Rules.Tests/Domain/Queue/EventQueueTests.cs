@@ -13,7 +13,10 @@ public class EventQueueTests
     public void Removing_a_batch_equals_removing_its_events_one_by_one() => Lives.Seeded().Sample((refused, delivered) =>
     {
         var held = Enumerable.Range(0, 30).Aggregate(EventQueue.None, (held, i) => held.Enqueue(Event(i)));
-        held = refused.Aggregate(held, (held, i) => held.Refuse($"e{i}", i % 2 == 0 ? null : new Backoff(TestSubscription.Epoch, TestSubscription.Epoch.AddMinutes(5)), 0));
+        held = refused.Aggregate(
+            held,
+            (held, i) => held.Refuse(
+                $"e{i}", i % 2 == 0 ? null : new Backoff(TestSubscription.Epoch, TestSubscription.Epoch.AddMinutes(5)), 0));
         var together = held.RemoveAll([.. delivered.Select(Delivery)]);
         var oneByOne = delivered.Aggregate(held, (held, i) => held.Remove($"e{i}"));
         Assert.Equal(Facts(oneByOne), Facts(together));
@@ -68,7 +71,8 @@ public class EventQueueTests
 
     private static QueuedEvent Event(int i) => new(i, i, $"e{i}", default, TestSubscription.Epoch, new byte[i], 0, null);
 
-    private static EventDelivered Delivery(int i) => new(new AttemptRecord($"e{i}", i, TestSubscription.Epoch, 1, Outcome.Delivered, 200, null, "", false), true);
+    private static EventDelivered Delivery(int i) =>
+        new(new AttemptRecord($"e{i}", i, TestSubscription.Epoch, 1, Outcome.Delivered, 200, null, "", false), true);
 
     private static object Facts(EventQueue held) => (
         string.Join(' ', held.Queued.Values.Select(e => e.EventId)),

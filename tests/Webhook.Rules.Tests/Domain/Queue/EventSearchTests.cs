@@ -16,7 +16,12 @@ public sealed class EventSearchTests
     [InlineData("EVENT-2", "event-2")]
     [InlineData("custom", "")]
     public void Search_matches_id_name_and_email_address_case_insensitively(string text, string found) =>
-        Assert.Equal(found, string.Join(' ', Find(new GetHeldEvents(TestSubscription.Id, Parked: false, 0, 10) { Search = text }).Events.Select(e => e.EventId)));
+        Assert.Equal(
+            found,
+            string.Join(
+                ' ',
+                Find(new GetHeldEvents(TestSubscription.Id, Parked: false, 0, 10) { Search = text })
+                    .Events.Select(e => e.EventId)));
 
     [Theory]
     [InlineData("u-4711", true)]
@@ -29,7 +34,8 @@ public sealed class EventSearchTests
     public void Search_matches_learner_ids_the_lesson_and_the_sequence_number(string text, bool matches)
     {
         var fields = EventFields.FromPayload(
-            """{"user":{"ext_uid":"emp-0042","id":"u-4711","name":"","custom_fields":{"id":"Finance"}},"lesson":{"id":"L-900","title":"S\u00e9curit\u00e9 incendie #1"}}"""u8.ToArray());
+            """{"user":{"ext_uid":"emp-0042","id":"u-4711","name":"","custom_fields":{"id":"Finance"}},"lesson":{"id":"L-900","title":"S\u00e9curit\u00e9 incendie #1"}}"""u8
+                .ToArray());
         Assert.Equal(matches, new SearchQuery(text).Matches("event", 17, fields));
     }
 
@@ -122,10 +128,13 @@ public sealed class EventSearchTests
     [InlineData("{\"type\":\"subscription.suspended\",\"data\":{\"user\":{\"name\":\"x\"}}}")]
     [InlineData("{\"user\":{\"name\":\"\\ud800\"}}")]
     [InlineData("{\"user\":7}")]
-    public void A_payload_without_a_learner_can_still_be_listed(string payload) => Assert.Null(EventFields.FromPayload(Encoding.UTF8.GetBytes(payload)).Learner);
+    public void A_payload_without_a_learner_can_still_be_listed(string payload) =>
+        Assert.Null(EventFields.FromPayload(Encoding.UTF8.GetBytes(payload)).Learner);
 
     private static EventList Find(GetHeldEvents query, SubscriptionState? state = null) => (EventList)SubscriptionViews.Query(
-        query, TestSubscription.Standard, state ?? Holding([("Ann Ander", "ann@example.com"), ("Mesut Özil", ""), ("Hannah", "h@example.com")]), "node:4053", 0, At);
+        query, TestSubscription.Standard,
+        state ?? Holding([("Ann Ander", "ann@example.com"), ("Mesut Özil", ""), ("Hannah", "h@example.com")]), "node:4053", 0,
+        At);
 
     /// <summary>Queues events 1, 2, … for these learners, one second apart. The second event is deferred.</summary>
     private static SubscriptionState Holding(IEnumerable<(string Name, string Email)> learners)
@@ -133,7 +142,8 @@ public sealed class EventSearchTests
         var held = EventQueue.None;
         foreach (var (i, (name, email)) in learners.Index())
         {
-            var payload = Encoding.UTF8.GetBytes($$$$"""{"user":{"id":"7","name":"{{{{name}}}}","email":"{{{{email}}}}","custom_fields":{"a":{"name":"custom"}}},"lesson":{"title":"lesson"}}""");
+            var payload = Encoding.UTF8.GetBytes(
+                $$$$"""{"user":{"id":"7","name":"{{{{name}}}}","email":"{{{{email}}}}","custom_fields":{"a":{"name":"custom"}}},"lesson":{"title":"lesson"}}""");
             held = held.Enqueue(new QueuedEvent(i + 1, i + 1, $"event-{i + 1}", default, At.AddSeconds(i + 1), payload, 0, null));
         }
 

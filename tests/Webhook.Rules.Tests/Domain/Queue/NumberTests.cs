@@ -137,5 +137,6 @@ public sealed class NumberTests
         Assert.Equal(1, subscription.Durable.CompleteUntil);
     }
 
-    private static IEnumerable<(string, long)> Numbers(TestSubscription subscription) => subscription.Durable.Held.Queued.Values.Select(e => (e.EventId, e.Number));
+    private static IEnumerable<(string, long)> Numbers(TestSubscription subscription) =>
+        subscription.Durable.Held.Queued.Values.Select(e => (e.EventId, e.Number));
 }

@@ -16,7 +16,9 @@ public class ReasonTests
         DeliverMany(subscription);
         subscription.TakeSnapshot();
         subscription.Restart();
-        Assert.Equal((null, 422, "no thanks"), (subscription.View.DeferredReason, subscription.View.ParkedReason?.Status, subscription.View.ParkedReason?.Excerpt));
+        Assert.Equal(
+            (null, 422, "no thanks"),
+            (subscription.View.DeferredReason, subscription.View.ParkedReason?.Status, subscription.View.ParkedReason?.Excerpt));
         Assert.Contains("422", subscription.ListRows[^1].LastError, StringComparison.Ordinal);
     }
 
@@ -67,7 +69,9 @@ public class ReasonTests
     private static TestSubscription Refusing(params string[] eventIds)
     {
         var subscription = TestSubscription.Active();
-        subscription.Endpoint = post => eventIds.Contains(post.EventId) ? End.Refused with { Status = int.Parse(post.EventId[4..]), Excerpt = "no thanks" } : End.Ok;
+        subscription.Endpoint = post => eventIds.Contains(post.EventId)
+            ? End.Refused with { Status = int.Parse(post.EventId[4..]), Excerpt = "no thanks" }
+            : End.Ok;
         subscription.AcceptLessons(eventIds);
         return subscription;
     }

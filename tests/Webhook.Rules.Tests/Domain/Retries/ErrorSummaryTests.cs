@@ -12,14 +12,20 @@ public sealed class ErrorSummaryTests
     {
         { Outcome.Failed, 302, ErrorKind.WrongUrl, $"HTTP 302 Found. The endpoint redirects to https://example.com/{Learner}.", "HTTP 302 Found." },
         { Outcome.Failed, 302, ErrorKind.Other, $"The endpoint answered 302 and redirects to https://example.com/{Learner}.", "HTTP 302 Found." },
-        { Outcome.Failed, null, ErrorKind.WrongAuthorization, $"OAuth token request failed: the token server returned HTTP 400: {Learner}.", "OAuth token request failed." },
+        {
+            Outcome.Failed, null, ErrorKind.WrongAuthorization,
+            $"OAuth token request failed: the token server returned HTTP 400: {Learner}.", "OAuth token request failed."
+        },
         { Outcome.Failed, null, ErrorKind.EndpointSetup, $"Not sent: the token server answered 503: {Learner}.", "Delivery failed." },
         { Outcome.Failed, null, ErrorKind.Other, $"TLS certificate is for {Learner}.", "TLS certificate is invalid." },
         { Outcome.Failed, null, ErrorKind.Other, $"TLS handshake failed: {Learner}.", "TLS handshake failed." },
         { Outcome.Failed, null, ErrorKind.Other, $"Proxy denied the connection to {Learner}.", "Proxy connection failed." },
         { Outcome.Failed, null, ErrorKind.Other, $"HTTP {Learner}", "Delivery failed." },
         { Outcome.Failed, null, (ErrorKind)99, Learner, "Delivery failed." },
-        { Outcome.TransformationFailed, null, ErrorKind.Other, $"Not sent: the transformation failed. Can not add property {Learner}.", "Transformation failed." },
+        {
+            Outcome.TransformationFailed, null, ErrorKind.Other,
+            $"Not sent: the transformation failed. Can not add property {Learner}.", "Transformation failed."
+        },
     };
 
     [Theory]

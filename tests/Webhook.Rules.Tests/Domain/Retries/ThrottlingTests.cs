@@ -20,26 +20,44 @@ public class ThrottlingTests
         ["the same with 503 and Retry-After"] = new(AtOnce(30), Busy(503)) { RetryAfter = Second, Wait = 20, Posts = 34 },
         ["the same with 409 and an interval of 3 s"] = new(AtOnce(30), Busy(409)) { Interval = 3 * Second, Wait = 20, Posts = 34 },
         ["the same with 409 and a crash after 6 s"] = new(AtOnce(30), Busy(409)) { CrashAt = 6 * Second, Wait = 27, Posts = 35 },
-        ["300 at once, the same with 409, a tenth refused for ever"] = new(AtOnce(300), Bad(422, IsTenth, Busy(409))) { IsBad = IsTenth, Wait = 240, Posts = 486 },
+        ["300 at once, the same with 409, a tenth refused for ever"] =
+            new(AtOnce(300), Bad(422, IsTenth, Busy(409))) { IsBad = IsTenth, Wait = 240, Posts = 486 },
         ["60 at once, ten a second, else 403"] = new(AtOnce(60), Limit(403, 1, Second / 10)) { Wait = 20, Posts = 63 },
-        ["the same, 3 s after an event that is refused for ever"] = new(i => i == 0 ? Second : 4 * Second, 61, Bad(422, IsFirst, Limit(403, 1, Second / 10))) { IsBad = IsFirst, Wait = 20, Posts = 68 },
+        ["the same, 3 s after an event that is refused for ever"] =
+            new(i => i == 0 ? Second : 4 * Second, 61, Bad(422, IsFirst, Limit(403, 1, Second / 10)))
+            {
+                IsBad = IsFirst,
+                Wait = 20,
+                Posts = 68
+            },
         ["300 at once, eight in flight, ten a second, else 503"] = new(AtOnce(300), Limit(503, 1, Second / 10)) { MaxInFlight = 8, Wait = 101, Posts = 321 },
         ["1,000 at once, 60 a minute, else 403"] = new(AtOnce(1000), Limit(403, 60, Minute)) { Wait = 77 * 60, Posts = 1_176 },
         ["10 a second, a restart of 5 s with 502"] = new(Every(Second / 10, 600), Down(502, 5, 10)) { Wait = 9, Posts = 604 },
         ["10 a second, a restart of 5 s with 404"] = new(Every(Second / 10, 600), Down(404, 5, 10)) { Wait = 11, Posts = 610 },
         ["one a minute, a restart of 5 s with 502"] = new(Every(Minute, 30), Down(502, 599, 604)) { Wait = 6, Posts = 33 },
         ["one a minute, a restart of 5 s with 404"] = new(Every(Minute, 30), Down(404, 599, 604)) { Wait = 300, Posts = 32 },
-        ["5 a second, up for 20 s, 503 for 20 s"] = new(Every(Second / 5, 3_000), (_, at, _) => at.TotalSeconds % 40 > 20 ? 503 : 200) { Wait = 17 * 60, Posts = 3_034 },
+        ["5 a second, up for 20 s, 503 for 20 s"] =
+            new(Every(Second / 5, 3_000), (_, at, _) => at.TotalSeconds % 40 > 20 ? 503 : 200) { Wait = 17 * 60, Posts = 3_034 },
         ["10 a second, one is refused for ever"] = new(Every(Second / 10, 3_000), Bad(422, IsFirst)) { IsBad = IsFirst, Wait = 2, Posts = 3_004 },
         ["10 a second, one in ten is refused for ever"] = new(Every(Second / 10, 12_000), Bad(422, IsTenth)) { IsBad = IsTenth, Wait = 4, Posts = 15_955 },
         ["296 at once, one in ten gets 500 for ever, the newest too"] = new(AtOnce(296), Bad(500, IsTenth)) { IsBad = IsTenth, Wait = 16, Posts = 325 },
-        ["1,000 replayed that are refused again, one new a second"] = new(i => Second * (Math.Min(i, 10) + Math.Max(0, i - 1009)), 3_000, Bad(422, i => i is >= 10 and < 1010)) { IsBad = i => i is >= 10 and < 1010, Wait = 180, Posts = 6_364 },
+        ["1,000 replayed that are refused again, one new a second"] =
+            new(i => Second * (Math.Min(i, 10) + Math.Max(0, i - 1009)), 3_000, Bad(422, i => i is >= 10 and < 1010))
+            {
+                IsBad = i => i is >= 10 and < 1010,
+                Wait = 180,
+                Posts = 6_364
+            },
         ["one delivered, then 400 to all of 100"] = new(AtOnce(100), Bad(400, i => i > 0)) { Delivered = 1, Wait = 0, Posts = 19 },
-        ["6,000 at once, 16 in flight, no errors"] = new(AtOnce(6_000), (_, _, _) => 200) { MaxInFlight = 16, AnswerTime = Second / 10, Wait = 38, Posts = 6_000 },
+        ["6,000 at once, 16 in flight, no errors"] =
+            new(AtOnce(6_000), (_, _, _) => 200) { MaxInFlight = 16, AnswerTime = Second / 10, Wait = 38, Posts = 6_000 },
         ["the same, every 50th POST gets 502"] = new(AtOnce(6_000), Each(502, 50)) { MaxInFlight = 16, AnswerTime = Second / 10, Wait = 50, Posts = 6_122 },
-        ["the same, one POST in 200 gets 502 at random"] = new(AtOnce(6_000), Some(502, 0.005)) { MaxInFlight = 16, AnswerTime = Second / 10, Wait = 41, Posts = 6_033 },
-        ["the same, one POST in 50 gets 502 at random"] = new(AtOnce(6_000), Some(502, 0.02)) { MaxInFlight = 16, AnswerTime = Second / 10, Wait = 120, Posts = 6_126 },
-        ["30 at once, one more an hour later, and the endpoint is dead"] = new(i => i == 30 ? 60 * Minute : TimeSpan.Zero, 31, Bad(500, i => i == 30)) { Delivered = 30, Wait = 1, Posts = 34 },
+        ["the same, one POST in 200 gets 502 at random"] =
+            new(AtOnce(6_000), Some(502, 0.005)) { MaxInFlight = 16, AnswerTime = Second / 10, Wait = 41, Posts = 6_033 },
+        ["the same, one POST in 50 gets 502 at random"] =
+            new(AtOnce(6_000), Some(502, 0.02)) { MaxInFlight = 16, AnswerTime = Second / 10, Wait = 120, Posts = 6_126 },
+        ["30 at once, one more an hour later, and the endpoint is dead"] =
+            new(i => i == 30 ? 60 * Minute : TimeSpan.Zero, 31, Bad(500, i => i == 30)) { Delivered = 30, Wait = 1, Posts = 34 },
         ["one delivered, then dead"] = new(AtOnce(2), Bad(500, i => i > 0)) { Delivered = 1, Wait = 0, Posts = 7 },
         ["the same with an interval of 3 s"] = new(AtOnce(2), Bad(500, i => i > 0)) { Interval = 3 * Second, Delivered = 1, Wait = 0, Posts = 7 },
         ["one event and a dead endpoint"] = new(AtOnce(1), Bad(500, _ => true)) { Delivered = 0, Wait = 0, Posts = 4 },

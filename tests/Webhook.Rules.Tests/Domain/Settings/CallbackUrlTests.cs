@@ -61,7 +61,10 @@ public class CallbackUrlTests
     [InlineData("https://https//example.com/hook")]
     [InlineData("https:https://example.com/hook")]
     public void A_URL_with_two_schemes_is_rejected_with_the_reason(string url) =>
-        Assert.Contains("repeats its scheme", InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "repeats its scheme",
+            InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail,
+            StringComparison.Ordinal);
 
     [Theory]
     [InlineData("POST https://example.com/hook")]

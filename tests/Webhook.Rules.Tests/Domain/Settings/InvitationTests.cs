@@ -11,7 +11,10 @@ public sealed class InvitationTests
     public void An_invitation_creates_a_subscription_once_and_survives_an_invalid_URL()
     {
         var subscription = TestSubscription.Missing();
-        Assert.Equal("callback_url", Assert.IsType<CommandRejected>(subscription.Do(Accept with { Change = SettingsChange.None with { CallbackUrl = "example.com" } })).Field);
+        Assert.Equal(
+            "callback_url",
+            Assert.IsType<CommandRejected>(
+                subscription.Do(Accept with { Change = SettingsChange.None with { CallbackUrl = "example.com" } })).Field);
         Assert.True(Assert.IsType<SubscriptionStored>(subscription.Do(Accept)).Created);
         AssertRejected(subscription);
     }

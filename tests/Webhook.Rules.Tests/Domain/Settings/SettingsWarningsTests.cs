@@ -42,7 +42,8 @@ public sealed class SettingsWarningsTests
     [InlineData("https://example.com")]
     [InlineData("https://hooks.zapier.com/hooks/catch/1234567/abc123/")]
     [InlineData("https://hook.eu1.make.com/abcdefghijklmnop")]
-    [InlineData("https://prod-33.westeurope.logic.azure.com:443/workflows/a/triggers/manual/paths/invoke?api-version=2016-06-01&sp=%2Ftriggers%2Fmanual%2Frun&sv=1.0&sig=abc-_x")]
+    [InlineData(
+        "https://prod-33.westeurope.logic.azure.com:443/workflows/a/triggers/manual/paths/invoke?api-version=2016-06-01&sp=%2Ftriggers%2Fmanual%2Frun&sv=1.0&sig=abc-_x")]
     [InlineData("https://script.google.com/macros/s/AKfy/exec")]
     [InlineData("https://example.com/hook?ids[]=7&ids[]=8&$filter=a&next=https://example.org/")]
     [InlineData("https://www123.your-server.de/hook")]
@@ -142,7 +143,8 @@ public sealed class SettingsWarningsTests
     [InlineData("AWS4-HMAC-SHA256 Credential=a/b, SignedHeaders=host, Signature=c")]
     [InlineData("SharedAccessSignature sr=a%2Fb&sig=c%3D&se=1")]
     [InlineData("")]
-    public void A_plausible_header_value_causes_no_warning(string value) => Assert.Null(SettingsWarnings.For(SettingsChange.None with { Authorization = new Secret(value) }, Now));
+    public void A_plausible_header_value_causes_no_warning(string value) =>
+        Assert.Null(SettingsWarnings.For(SettingsChange.None with { Authorization = new Secret(value) }, Now));
 
     [Theory]
     [InlineData(-1, "expired on 30 January 2026")]
@@ -156,5 +158,6 @@ public sealed class SettingsWarningsTests
         Assert.Contains(warning ?? "", said ?? "", StringComparison.Ordinal);
     }
 
-    private static void AssertWarns(SettingsChange change, string warning) => Assert.Contains(warning, SettingsWarnings.For(change, Now), StringComparison.Ordinal);
+    private static void AssertWarns(SettingsChange change, string warning) =>
+        Assert.Contains(warning, SettingsWarnings.For(change, Now), StringComparison.Ordinal);
 }

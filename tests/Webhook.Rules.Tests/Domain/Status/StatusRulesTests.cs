@@ -45,7 +45,8 @@ public sealed class StatusRulesTests
             var problems = StatusRules.FindProblems(facts, Policy, Now);
             Assert.Equal(
                 [facts.Parked, facts.Deferred, facts.Rejected?.Count ?? 0],
-                new[] { ProblemKind.Parked, ProblemKind.Deferred, ProblemKind.Rejected }.Select(kind => problems.SingleOrDefault(p => p.Kind == kind)?.Count ?? 0));
+                new[] { ProblemKind.Parked, ProblemKind.Deferred, ProblemKind.Rejected }
+                    .Select(kind => problems.SingleOrDefault(p => p.Kind == kind)?.Count ?? 0));
             Assert.Equal(problems.Select(p => p.Kind).Order().Distinct(), problems.Select(p => p.Kind));
             Assert.DoesNotContain(problems, p => p.Message.Contains("Ann Lee", StringComparison.Ordinal));
         },

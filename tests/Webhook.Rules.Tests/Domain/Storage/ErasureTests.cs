@@ -10,7 +10,8 @@ namespace Webhook.Tests.Domain;
 /// <summary>Erasing a learner's events in any state.</summary>
 public sealed class ErasureTests
 {
-    private const string Payload = """{"user":{"id":"7","name":"ben@example.com","email":"Ann@example.com","custom_fields":{"id":"8"}},"lesson":{"id":"9","title":"T"}}""";
+    private const string Payload =
+        """{"user":{"id":"7","name":"ben@example.com","email":"Ann@example.com","custom_fields":{"id":"8"}},"lesson":{"id":"9","title":"T"}}""";
 
     [Theory]
     [InlineData("ann@EXAMPLE.com", null, true)]

@@ -86,7 +86,9 @@ public class SharedRecordTests
 
         subscription.Confirm();
         Assert.Equal(["a", "b", "c"], subscription.QueuedIds);
-        Assert.Equal([typeof(Accepted), typeof(Accepted), typeof(Accepted), typeof(Rejected), typeof(Duplicate)], subscription.Answers.TakeLast(5).Select(a => a.GetType()));
+        Assert.Equal(
+            [typeof(Accepted), typeof(Accepted), typeof(Accepted), typeof(Rejected), typeof(Duplicate)],
+            subscription.Answers.TakeLast(5).Select(a => a.GetType()));
     }
 
     [Fact]

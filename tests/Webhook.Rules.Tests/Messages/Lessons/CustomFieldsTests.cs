@@ -9,12 +9,17 @@ namespace Webhook.Tests.Messages;
 
 public sealed class CustomFieldsTests
 {
-    private const string Json = """{"price":2.50,"count":3,"whole":2.0,"huge":123456789012345678901234567890,"at":"2015-04-28T14:36:24+02:00","tags":["a",null,true],"of":{"$type":"System.IO.FileInfo","é":"\"<é>\""}}""";
+    private const string Json =
+        """{"price":2.50,"count":3,"whole":2.0,"huge":123456789012345678901234567890,"at":"2015-04-28T14:36:24+02:00","tags":["a",null,true],"of":{"$type":"System.IO.FileInfo","é":"\"<é>\""}}""";
 
     [Fact]
     public void Json_NET_tokens_are_preserved_with_the_documented_parser_settings()
     {
-        using var reader = new JsonTextReader(new StringReader(Json)) { FloatParseHandling = FloatParseHandling.Decimal, DateParseHandling = DateParseHandling.None };
+        using var reader = new JsonTextReader(new StringReader(Json))
+        {
+            FloatParseHandling = FloatParseHandling.Decimal,
+            DateParseHandling = DateParseHandling.None
+        };
         var parsed = JObject.Load(reader);
         Assert.Equal(Json, Sent(new CustomFields().Add(parsed)));
         Assert.Equal($$"""{"all":{{Json}}}""", Sent(new CustomFields().Add("all", parsed)));

@@ -15,9 +15,16 @@ public sealed class PayloadProperties
     private static readonly Gen<DateTimeOffset> Date = Gen.Select(Gen.DateTime[new DateTime(1991, 1, 1), new DateTime(2090, 1, 1)], Gen.Int[-12, 12])
         .Select((at, offset) => new DateTimeOffset(DateTime.SpecifyKind(at, DateTimeKind.Unspecified), TimeSpan.FromHours(offset)));
 
-    private static readonly Gen<LessonCompleted> Lesson = Gen.Select(Text, Text, Text, Text, Date, Gen.Int[0, 100], Gen.Int[0, 10_000].Select(n => n / 100m), Gen.Bool)
+    private static readonly Gen<LessonCompleted> Lesson = Gen
+        .Select(Text, Text, Text, Text, Date, Gen.Int[0, 100], Gen.Int[0, 10_000].Select(n => n / 100m), Gen.Bool)
         .Select((id, name, email, title, at, retake, score, full) => new LessonCompleted(
-            "customer-1", "event-1", new User(id, name, email) { ExtUid = full ? id : null, CustomFields = full ? new CustomFields().Add($"1{name}", email).Add($"2{title}", score) : null },
+            "customer-1",
+            "event-1",
+            new User(id, name, email)
+            {
+                ExtUid = full ? id : null,
+                CustomFields = full ? new CustomFields().Add($"1{name}", email).Add($"2{title}", score) : null
+            },
             new Lesson(id, title) { RetakeScore = full ? retake : null }, at)
         {
             Score = full ? score / 100 : null,
@@ -96,7 +103,8 @@ public sealed class PayloadProperties
     [Fact]
     public void Error_message_does_not_echo_long_input()
     {
-        var json = Encoding.UTF8.GetBytes($$"""{"user":{"id":"1","name":"N","email":""},"lesson":{"id":"1","title":"T","retake_score":{{new string('9', 500)}}},"completed_at":"2015-04-28T14:36:24Z"}""");
+        var json = Encoding.UTF8.GetBytes(
+            $$"""{"user":{"id":"1","name":"N","email":""},"lesson":{"id":"1","title":"T","retake_score":{{new string('9', 500)}}},"completed_at":"2015-04-28T14:36:24Z"}""");
         Assert.True(LessonPayload.Parse(json, out _)!.Detail.Length < 200);
     }
 }

@@ -92,7 +92,10 @@ public sealed class PayloadSpellingTests
         var json = $"\"{word.Replace("\\", "\\\\", StringComparison.Ordinal)}\"";
         Assert.Equal(Canonical, Sent(With("\"email\":\"\"", $"\"email\":{json},\"ext_uid\":{json},\"custom_fields\":{json}")
             .Replace("\"T\"", $"\"T\",\"retake_score\":{json}", StringComparison.Ordinal)
-            .Replace("\"completed_at\"", $"\"score_percent\":{json},\"started_at\":{json},\"assigned_at\":{json},\"report_card_url\":{json},\"completed_at\"", StringComparison.Ordinal)));
+            .Replace(
+                "\"completed_at\"",
+                $"\"score_percent\":{json},\"started_at\":{json},\"assigned_at\":{json},\"report_card_url\":{json},\"completed_at\"",
+                StringComparison.Ordinal)));
         Assert.Equal(With("\"T\"", json), Sent(With("\"T\"", json)));
         Assert.Equal("completed_at", LessonPayload.Parse(Encoding.UTF8.GetBytes(With("\"2015-04-28T14:36:24Z\"", json)), out _)?.Field);
     }
@@ -263,7 +266,11 @@ public sealed class PayloadSpellingTests
         foreach (var field in new[] { "started_at", "completed_at" })
         {
             var fault = LessonPayload.Parse(
-                Encoding.UTF8.GetBytes(field == "started_at" ? With("\"completed_at\"", $"\"started_at\":{json},\"completed_at\"") : With("\"2015-04-28T14:36:24Z\"", json)), out _);
+                Encoding.UTF8.GetBytes(
+                    field == "started_at"
+                        ? With("\"completed_at\"", $"\"started_at\":{json},\"completed_at\"")
+                        : With("\"2015-04-28T14:36:24Z\"", json)),
+                out _);
             Assert.Equal(field, fault?.Field);
             Assert.Contains("between 1990 and 2100", fault!.Detail, StringComparison.Ordinal);
         }
@@ -298,7 +305,9 @@ public sealed class PayloadSpellingTests
     [InlineData("100.00001", "100")]
     [InlineData("-0.00000000000001", "0")]
     public void A_score_may_be_text_or_off_by_a_rounding_error(string json, string sent) =>
-        Assert.Equal(With("\"completed_at\"", $"\"score_percent\":{sent},\"completed_at\""), Sent(With("\"completed_at\"", $"\"score_percent\":{json},\"completed_at\"")));
+        Assert.Equal(
+            With("\"completed_at\"", $"\"score_percent\":{sent},\"completed_at\""),
+            Sent(With("\"completed_at\"", $"\"score_percent\":{json},\"completed_at\"")));
 
     [Fact]
     public void An_empty_array_is_an_empty_object_of_custom_fields() =>
@@ -341,7 +350,9 @@ public sealed class PayloadSpellingTests
         }
 
         Assert.Equal(Sent(With("\"N\"", $"\"{sent}\"")), Sent(With("\"N\"", $"\"{written}\"")));
-        Assert.Equal(Sent(With("\"email\":\"\"", $"\"email\":\"\",\"custom_fields\":{{\"{sent}\":\"{sent}\"}}")), Sent(With("\"email\":\"\"", $"\"email\":\"\",\"custom_fields\":{{\"{written}\":\"{written}\"}}")));
+        Assert.Equal(
+            Sent(With("\"email\":\"\"", $"\"email\":\"\",\"custom_fields\":{{\"{sent}\":\"{sent}\"}}")),
+            Sent(With("\"email\":\"\"", $"\"email\":\"\",\"custom_fields\":{{\"{written}\":\"{written}\"}}")));
     }
 
     [Theory]
@@ -352,7 +363,9 @@ public sealed class PayloadSpellingTests
     public void Bytes_that_are_half_an_emoji_become_a_replacement_character(byte[] bytes, string sent)
     {
         var at = Canonical.IndexOf("N\"", StringComparison.Ordinal);
-        Assert.Equal(Sent(With("\"N\"", $"\"{sent}\"")), Sent([.. Encoding.UTF8.GetBytes(Canonical[..at]), .. bytes, .. Encoding.UTF8.GetBytes(Canonical[(at + 1)..])]));
+        Assert.Equal(
+            Sent(With("\"N\"", $"\"{sent}\"")),
+            Sent([.. Encoding.UTF8.GetBytes(Canonical[..at]), .. bytes, .. Encoding.UTF8.GetBytes(Canonical[(at + 1)..])]));
     }
 
     [Fact]
@@ -360,7 +373,12 @@ public sealed class PayloadSpellingTests
     {
         var fault = LessonPayload.Parse("""{"user":{"id":true,"nmae":"N","customFields":{}},"completed_at":"soon"}"""u8.ToArray(), out _);
         Assert.Equal("user.nmae", fault?.Field);
-        foreach (var part in new[] { "6 fields", "user.nmae: ", "user.customFields: Unknown field. Did you mean custom_fields?", "user.id: The value is a boolean. Use", "user.name: The field is missing. Use", "lesson: The field is missing. Use", "completed_at: \"soon\"" })
+        foreach (var part in new[]
+        {
+            "6 fields", "user.nmae: ", "user.customFields: Unknown field. Did you mean custom_fields?",
+            "user.id: The value is a boolean. Use", "user.name: The field is missing. Use", "lesson: The field is missing. Use",
+            "completed_at: \"soon\""
+        })
         {
             Assert.Contains(part, fault!.Detail, StringComparison.Ordinal);
         }
@@ -377,7 +395,9 @@ public sealed class PayloadSpellingTests
     [Fact]
     public void Duplicate_property_name_is_reported()
     {
-        var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(With("\"email\":\"\"", """ "email":"","custom_fields":{"a":[{"b":1,"c":3,"\u0062":2}]} """)), out _);
+        var fault = LessonPayload.Parse(
+            Encoding.UTF8.GetBytes(With("\"email\":\"\"", """ "email":"","custom_fields":{"a":[{"b":1,"c":3,"\u0062":2}]} """)),
+            out _);
         Assert.Equal("user.custom_fields", fault?.Field);
         Assert.Contains("\"b\" appears twice", fault!.Detail, StringComparison.Ordinal);
     }
@@ -385,14 +405,21 @@ public sealed class PayloadSpellingTests
     [Fact]
     public void A_typed_event_is_checked_like_its_JSON()
     {
-        var lesson = new LessonCompleted("c", "e", new User("1", null!, null!) { ExtUid = "" }, new Lesson("12", "T"), new DateTimeOffset(2015, 4, 28, 14, 36, 24, TimeSpan.Zero))
+        var lesson = new LessonCompleted(
+            "c",
+            "e",
+            new User("1", null!, null!) { ExtUid = "" },
+            new Lesson("12", "T"),
+            new DateTimeOffset(2015, 4, 28, 14, 36, 24, TimeSpan.Zero))
         {
             ScorePercent = 100.00000000000001m,
             StartedAt = default(DateTimeOffset),
             AssignedAt = DateTimeOffset.UnixEpoch,
             ReportCardUrl = "",
         };
-        Assert.Equal(With("\"N\"", "\"\"").Replace("\"completed_at\"", "\"score_percent\":100,\"completed_at\"", StringComparison.Ordinal), Encoding.UTF8.GetString(EventCheck.Check(lesson).Canonical!.Payload.Span));
+        Assert.Equal(
+            With("\"N\"", "\"\"").Replace("\"completed_at\"", "\"score_percent\":100,\"completed_at\"", StringComparison.Ordinal),
+            Encoding.UTF8.GetString(EventCheck.Check(lesson).Canonical!.Payload.Span));
         Assert.Equal("completed_at", EventCheck.Check(lesson with { CompletedAt = default }).Fault?.Field);
         Assert.Equal("completed_at", EventCheck.Check(lesson with { CompletedAt = lesson.CompletedAt.AddYears(543) }).Fault?.Field);
         Assert.Equal("user", EventCheck.Check(lesson with { User = null!, Lesson = null! }).Fault?.Field);

@@ -5,7 +5,8 @@ namespace Webhook.Tests.Messages;
 
 public sealed class PayloadTests
 {
-    private const string Sample = """{"user":{"ext_uid":"1234567890","id":"1","name":"Sample Sampleson","email":"sample@example.com","custom_fields":{"Custom Field Name":"Custom Field Value"}},"lesson":{"id":"1000","title":"A Sample Lesson","retake_score":85},"score_percent":100.0,"started_at":"2015-04-28T14:36:22Z","completed_at":"2015-04-28T14:36:24Z","assigned_at":"2015-04-28T14:36:18Z","report_card_url":"https://example.com/report_cards/1"}""";
+    private const string Sample =
+        """{"user":{"ext_uid":"1234567890","id":"1","name":"Sample Sampleson","email":"sample@example.com","custom_fields":{"Custom Field Name":"Custom Field Value"}},"lesson":{"id":"1000","title":"A Sample Lesson","retake_score":85},"score_percent":100.0,"started_at":"2015-04-28T14:36:22Z","completed_at":"2015-04-28T14:36:24Z","assigned_at":"2015-04-28T14:36:18Z","report_card_url":"https://example.com/report_cards/1"}""";
     private const string Least = """{"user":{"id":"1","name":"N","email":""},"lesson":{"id":"1","title":"T"},"completed_at":"2015-04-28T14:36:24Z"}""";
 
     [Fact]
@@ -15,16 +16,23 @@ public sealed class PayloadTests
     [Fact]
     public void Absent_fields_are_left_out()
     {
-        var lesson = new LessonCompleted("c", "e", new User("1", "N", ""), new Lesson("1", "T"), DateTimeOffset.Parse("2015-04-28T16:36:24+02:00", System.Globalization.CultureInfo.InvariantCulture));
+        var lesson = new LessonCompleted(
+            "c",
+            "e",
+            new User("1", "N", ""),
+            new Lesson("1", "T"),
+            DateTimeOffset.Parse("2015-04-28T16:36:24+02:00", System.Globalization.CultureInfo.InvariantCulture));
         Assert.Equal(Least, Encoding.UTF8.GetString(LessonPayload.Render(lesson)));
     }
 
     [Theory]
     [InlineData(Sample, Sample)]
     [InlineData(Least, Least)]
-    [InlineData("""{"completed_at":"2015-04-28T16:36:24.5000+02:00","lesson":{"title":"T","id":"1","retake_score":null},"user":{"name":"Zoë ✓ <b> & 'q'","email":"","id":"1","ext_uid":null},"score_percent":2.50}""",
+    [InlineData(
+        """{"completed_at":"2015-04-28T16:36:24.5000+02:00","lesson":{"title":"T","id":"1","retake_score":null},"user":{"name":"Zoë ✓ <b> & 'q'","email":"","id":"1","ext_uid":null},"score_percent":2.50}""",
         """{"user":{"id":"1","name":"Zoë ✓ <b> & 'q'","email":""},"lesson":{"id":"1","title":"T"},"score_percent":2.50,"completed_at":"2015-04-28T14:36:24.5Z"}""")]
-    [InlineData("""{"user":{"id":"1","name":"N","email":"","custom_fields":{"z":2.50,"a":[1e2,{"b":null}],"\u0041":true}},"lesson":{"id":"1","title":"T"},"completed_at":"2015-04-28T14:36:24Z"}""",
+    [InlineData(
+        """{"user":{"id":"1","name":"N","email":"","custom_fields":{"z":2.50,"a":[1e2,{"b":null}],"\u0041":true}},"lesson":{"id":"1","title":"T"},"completed_at":"2015-04-28T14:36:24Z"}""",
         """{"user":{"id":"1","name":"N","email":"","custom_fields":{"z":2.50,"a":[1e2,{"b":null}],"A":true}},"lesson":{"id":"1","title":"T"},"completed_at":"2015-04-28T14:36:24Z"}""")]
     public void JSON_is_converted_to_canonical_form(string json, string canonical)
     {
@@ -125,7 +133,10 @@ public sealed class PayloadTests
     public void Custom_fields_nested_deeper_than_30_levels_are_rejected_with_limit_and_field(int levels, string? field)
     {
         var deep = string.Concat(Enumerable.Repeat("{\"a\":", levels)) + "1" + new string('}', levels);
-        var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(Least.Replace("\"email\":\"\"", $"\"email\":\"\",\"custom_fields\":{deep}", StringComparison.Ordinal)), out _);
+        var fault = LessonPayload.Parse(
+            Encoding.UTF8.GetBytes(
+                Least.Replace("\"email\":\"\"", $"\"email\":\"\",\"custom_fields\":{deep}", StringComparison.Ordinal)),
+            out _);
         Assert.Equal(field, fault?.Field);
         Assert.Equal(field is null, fault is null || !fault.Detail.Contains("30 levels", StringComparison.Ordinal));
     }

@@ -34,7 +34,8 @@ public sealed class EventBatchTests
     [InlineData("{\"events\":[{\"subscription_id\":\"a\",\"event_id\":\"1\",\"length\":3}]}\n{}")]
     [InlineData("{\"events\":[{\"subscription_id\":\"a\",\"event_id\":\"1\",\"length\":1}]}\n{}")]
     [InlineData("{\"events\":[{\"subscription_id\":\"a\",\"event_id\":\"1\",\"length\":-1}]}\n{}")]
-    [InlineData("{\"events\":[{\"subscription_id\":\"a\",\"event_id\":\"1\",\"length\":2147483647},{\"subscription_id\":\"a\",\"event_id\":\"1\",\"length\":2147483647}]}\n{}")]
+    [InlineData(
+        "{\"events\":[{\"subscription_id\":\"a\",\"event_id\":\"1\",\"length\":2147483647},{\"subscription_id\":\"a\",\"event_id\":\"1\",\"length\":2147483647}]}\n{}")]
     [InlineData("{\"events\":[{\"event_id\":\"1\",\"length\":2}]}\n{}")]
     [InlineData("{\"events\":[{\"subscription_id\":\"a\",\"length\":2}]}\n{}")]
     [InlineData("{\"events\":[{\"subscription_id\":\"a\",\"event_id\":\"1\"}]}\n")]

@@ -102,7 +102,10 @@ public sealed class RemotingTransportTests
         await using var sender = LessonEventSender.Connect(options, log);
         await SendAsync(sender, "event-1");
         _ = sender.SendAsync(Lessons.Sample("customer-1", "event-2"));
-        await Eventually.TrueAsync(() => log.Collector.GetSnapshot() is [.., var last] && last.Message.Contains("failover", StringComparison.Ordinal), "the silence is logged", seconds: 30);
+        await Eventually.TrueAsync(
+            () => log.Collector.GetSnapshot() is [.., var last] && last.Message.Contains("failover", StringComparison.Ordinal),
+            "the silence is logged",
+            seconds: 30);
         Assert.DoesNotMatch("TLS|HostName", log.LatestRecord.Message);
     }
 

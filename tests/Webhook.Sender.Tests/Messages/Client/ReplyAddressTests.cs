@@ -24,11 +24,14 @@ public sealed class ReplyAddressTests
     [InlineData("127.0.0.1", null, "this-machine")]
     [InlineData("127.0.0.1", null, "unknown")]
     [InlineData("127.0.0.1", "sender-1", "192.0.2.1")]
-    public void Potentially_reachable_reply_address_is_accepted(string hostName, string? publicHostName, string node) => Assert.Null(Validate(hostName, publicHostName, node));
+    public void Potentially_reachable_reply_address_is_accepted(string hostName, string? publicHostName, string node) =>
+        Assert.Null(Validate(hostName, publicHostName, node));
 
     [Fact]
     public void Loopback_is_accepted_for_a_node_on_any_local_address() => Assert.All(
-        NetworkInterface.GetAllNetworkInterfaces().SelectMany(i => i.GetIPProperties().UnicastAddresses).Where(a => a.Address.AddressFamily == AddressFamily.InterNetwork),
+        NetworkInterface.GetAllNetworkInterfaces()
+            .SelectMany(i => i.GetIPProperties().UnicastAddresses)
+            .Where(a => a.Address.AddressFamily == AddressFamily.InterNetwork),
         own => Assert.Null(Validate("127.0.0.1", null, own.Address.ToString())));
 
     [Theory]
@@ -44,12 +47,13 @@ public sealed class ReplyAddressTests
         Assert.StartsWith(fault, refused.Message, StringComparison.Ordinal);
     }
 
-    private static string? Validate(string hostName, string? publicHostName, string node) => ReplyAddress.Validate(node, Options(hostName, publicHostName), name => name switch
-    {
-        "this-machine" => Task.FromResult(new[] { IPAddress.Parse("192.0.2.9"), IPAddress.Loopback }),
-        "node-1" => Task.FromResult(new[] { IPAddress.Parse("192.0.2.1") }),
-        _ => Task.FromException<IPAddress[]>(new SocketException((int)SocketError.HostNotFound)),
-    });
+    private static string? Validate(string hostName, string? publicHostName, string node) =>
+        ReplyAddress.Validate(node, Options(hostName, publicHostName), name => name switch
+        {
+            "this-machine" => Task.FromResult(new[] { IPAddress.Parse("192.0.2.9"), IPAddress.Loopback }),
+            "node-1" => Task.FromResult(new[] { IPAddress.Parse("192.0.2.1") }),
+            _ => Task.FromException<IPAddress[]>(new SocketException((int)SocketError.HostNotFound)),
+        });
 
     private static LessonEventSenderOptions Options(string hostName, string? publicHostName, string contactPoint = "127.0.0.1:4053") =>
         new() { HostName = hostName, PublicHostName = publicHostName, ContactPoints = [contactPoint] };

@@ -246,7 +246,9 @@ public abstract class SenderTests(SenderTransport transport)
         await using var node = await StartNodeAsync(e =>
         {
             _arrived.Enqueue(e);
-            return e.SubscriptionId == "full" ? new Rejected(e.SubscriptionId, e.EventId, RejectReason.OutboxFull, null, "Later.") { RetryAfter = WaitTimeout } : null;
+            return e.SubscriptionId == "full"
+                ? new Rejected(e.SubscriptionId, e.EventId, RejectReason.OutboxFull, null, "Later.") { RetryAfter = WaitTimeout }
+                : null;
         });
         await using var sender = Connect(node.Port, maxInFlight: 1);
         using var cancel = new CancellationTokenSource();

@@ -11,7 +11,8 @@ public sealed class MessagesSerializerTests : TestKit
 {
     private const string Id = "customer-1";
 
-    private static readonly Checkpoint SampleCheckpoint = new(new DateTimeOffset(2026, 3, 1, 12, 0, 0, 250, TimeSpan.Zero), "epoch-1", Resending: 7, Incomplete: true);
+    private static readonly Checkpoint SampleCheckpoint = new(
+        new DateTimeOffset(2026, 3, 1, 12, 0, 0, 250, TimeSpan.Zero), "epoch-1", Resending: 7, Incomplete: true);
 
     public MessagesSerializerTests()
         : base(MessagesSerializer.Config)
@@ -22,7 +23,12 @@ public sealed class MessagesSerializerTests : TestKit
     [
         new RenderedEvent(Id, "event-1", "{\"a\":\"\\n\"}\n\0"u8.ToArray()),
         new EventBatch([new RenderedEvent(Id, "event-1", "{\"a\":\"\\n\"}\n"u8.ToArray()), new RenderedEvent("customer-2", "event-1", "{}"u8.ToArray())]),
-        new ReceiptBatch([new Accepted(Id, "event-1"), new Duplicate(Id, "event-2"), new Rejected(Id, "event-3", RejectReason.TooLarge, null, "It is too large.")]),
+        new ReceiptBatch(
+            [
+                new Accepted(Id, "event-1"),
+                new Duplicate(Id, "event-2"),
+                new Rejected(Id, "event-3", RejectReason.TooLarge, null, "It is too large.")
+            ]),
         new Accepted(Id, "event-1"),
         new Duplicate(Id, "event-1"),
         new Rejected(Id, "event-1", RejectReason.Invalid, "lesson.title", "It is missing; it is required."),

@@ -15,9 +15,17 @@ public static class GeneratedClientUse
     public static async Task RunAsync(HttpClient http, string callbackUrl, CancellationToken timeout)
     {
         var client = new WebhookClient(http);
-        await client.PutSubscriptionAsync(Id, null, null, new PutBody { Callback_url = $"{callbackUrl}?old", Authorization = "Bearer of-the-customer", Max_in_flight = 2, Headers = new Dictionary<string, string> { ["X-Api-Key"] = "hush" } });
+        await client.PutSubscriptionAsync(Id, null, null, new PutBody
+        {
+            Callback_url = $"{callbackUrl}?old",
+            Authorization = "Bearer of-the-customer",
+            Max_in_flight = 2,
+            Headers = new Dictionary<string, string> { ["X-Api-Key"] = "hush" }
+        });
         var changed = await client.PutSubscriptionAsync(Id, null, null, new PutBody { Callback_url = callbackUrl });
-        Assert.Equal((callbackUrl, true, 2, "X-Api-Key"), (changed.Callback_url, changed.Authorization_set, changed.Max_in_flight, Assert.Single(changed.Headers_set)));
+        Assert.Equal(
+            (callbackUrl, true, 2, "X-Api-Key"),
+            (changed.Callback_url, changed.Authorization_set, changed.Max_in_flight, Assert.Single(changed.Headers_set)));
         await client.ValidateSettingsAsync(Id, new PutBody { Callback_url = callbackUrl });
         Assert.Equal(callbackUrl, Assert.Single((await client.ExportSubscriptionsAsync(null)).Subscriptions, s => s.Id == Id).Callback_url);
         var secrets = Assert.Single((await client.ExportSubscriptionsWithSecretsAsync(null)).Subscriptions, s => s.Id == Id).Encrypted_secrets;
@@ -28,10 +36,16 @@ public static class GeneratedClientUse
         Assert.Equal("accepted", (await client.HandOverEventAsync(Id, "event-1", Lesson("A Sample Lesson"))).Receipt);
         await UntilAsync(async () => (await client.GetSubscriptionAsync(Id)).Delivered == 1, timeout);
         Assert.Equal(Outcome.Delivered, (await client.TestSubscriptionAsync(Id)).Outcome);
-        Assert.Equal(["missing_authorization", "wrong_authorization"], (await client.CheckEndpointAsync(Id)).Checks.Where(check => !check.Passed).Select(check => check.Name));
+        Assert.Equal(
+            ["missing_authorization", "wrong_authorization"],
+            (await client.CheckEndpointAsync(Id)).Checks.Where(check => !check.Passed).Select(check => check.Name));
         Assert.Equal(200, Assert.Single((await client.ListAttemptsAsync(Id, null, null, null)).Attempts).Status);
         Assert.Empty((await client.ListAttemptsAsync(Id, failed: true, after: null, limit: 10)).Attempts);
-        Assert.Equal("event-1", Assert.Single((await client.ListEventsAsync(Id, State.Delivered, null, null, "sample", "2015-04-28T14:36:22Z", null, "accepted")).Events).Event_id);
+        Assert.Equal(
+            "event-1",
+            Assert.Single(
+                (await client.ListEventsAsync(
+                    Id, State.Delivered, null, null, "sample", "2015-04-28T14:36:22Z", null, "accepted")).Events).Event_id);
         Assert.NotNull((await client.GetEventAsync(Id, "event-1")).Delivered_at);
         Assert.Empty((await client.CompareEventsAsync(Id)).Differences);
         Assert.Equal("event-1", Assert.Single((await client.GetStatementAsync(Id, null, null)).Events).Event_id);
@@ -51,7 +65,10 @@ public static class GeneratedClientUse
         Assert.Equal(0, (await client.ResolveRejectionsAsync(Id, new ResolveBody { All = true })).Resolved);
         Assert.Equal(0, (await client.ResolveAllRejectionsAsync(new ResolveAllBody { All = true, Until = "2015-04-28T14:36:22Z" })).Resolved);
         // The list is eventually consistent.
-        await UntilAsync(async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false, problem: null)).Subscriptions.Any(s => s.Id == Id), timeout);
+        await UntilAsync(
+            async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false, problem: null))
+                .Subscriptions.Any(s => s.Id == Id),
+            timeout);
         Assert.Equal(Phase.Idle, (await client.ResumeSubscriptionAsync(Id)).Phase);
         await UntilAsync(async () => (await client.ListChangesAsync(Id, null, null, null, 10)).Changes.Any(c => c.Change == "pause" && c.By == "ops"), timeout);
         Assert.Contains("/link#", (await client.CreateLinkAsync(Id, new LinkBody { Valid_for = "1h" })).Link);

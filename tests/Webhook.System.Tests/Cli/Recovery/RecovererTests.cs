@@ -132,7 +132,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     /// <summary>Lets each run make one more change than the run before it, until a run finishes.</summary>
-    private async Task<(RecoveryReport Report, string Output)> RecoverAfterInterruptionsAsync(ApiNode node, byte[] export, List<AuditChange> auditLog, string? learners)
+    private async Task<(RecoveryReport Report, string Output)> RecoverAfterInterruptionsAsync(
+        ApiNode node, byte[] export, List<AuditChange> auditLog, string? learners)
     {
         for (var changes = 0; ; changes++)
         {
@@ -203,7 +204,11 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         public async Task InitializeAsync()
         {
             await using var node = _node = await ApiNode.StartAsync(_live, "--Webhook:Delivery:Enabled=false");
-            string[] existing = ["unchanged", "moved", "rotated", "cancelled", "returned", "transferred", "paused", "resumed", "unlinked", "dropped", "dropped-many", "erased", "changed-late"];
+            string[] existing =
+            [
+                "unchanged", "moved", "rotated", "cancelled", "returned", "transferred", "paused", "resumed", "unlinked",
+                "dropped", "dropped-many", "erased", "changed-late"
+            ];
             await Task.WhenAll(existing.Select(id => PutAsync(id, new { callback_url = OldUrl, authorization = "Bearer old" })));
             await Task.WhenAll(node.SendAsync("dropped", "before-backup"), node.SendAsync("dropped", "kept"), node.SendAsync("returned", "held"));
             await node.OkAsync(
@@ -275,7 +280,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             _agedUntil = AuditEntry.FirstIdAt(DateTimeOffset.UtcNow - age);
         }
 
-        private Task<JsonElement> PutAsync(string id, object settings) => _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
+        private Task<JsonElement> PutAsync(string id, object settings) =>
+            _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
 
         private async Task<byte[]> ExportAsync(bool withSecrets)
         {

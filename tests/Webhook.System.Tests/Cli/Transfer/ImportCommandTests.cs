@@ -50,7 +50,8 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
         await node.SendAsync("left", "event-1");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/left");
 
-        var (code, output, _) = await ImportAsync(node, $"id,callback_url,authorization,max_in_flight,secret,headers.X-Key\nkept,,,,{Secret},b\nleft,{Url},,,,");
+        var (code, output, _) = await ImportAsync(
+            node, $"id,callback_url,authorization,max_in_flight,secret,headers.X-Key\nkept,,,,{Secret},b\nleft,{Url},,,,");
         Assert.Equal(0, code);
         Assert.Matches("left .*cancelled", output);
         Assert.DoesNotContain(Secret, output, StringComparison.Ordinal);

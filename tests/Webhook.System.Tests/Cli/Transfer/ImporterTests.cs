@@ -45,7 +45,13 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
     public async Task A_dry_run_shows_the_warnings_that_the_import_gets()
     {
         await PutAsync("warn-stored-url", new { callback_url = "https://10.0.0.1/hook" });
-        await PutAsync("warn-stored-oauth", new { callback_url = Url, oauth = new { token_url = "https://10.0.0.1/token", client_id = "a", client_secret = "b" } });
+        await PutAsync(
+            "warn-stored-oauth",
+            new
+            {
+                callback_url = Url,
+                oauth = new { token_url = "https://10.0.0.1/token", client_id = "a", client_secret = "b" }
+            });
         var plans = await PlanAsync($$"""
             id;callback_url;authorization;transformation;max_in_flight
             warn-new-url;https://10.0.0.1/hook
@@ -112,7 +118,16 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         Assert.DoesNotMatch(@"hunter\d|whsec_|[^\n -~]", json);
 
         // The state of an older backup.
-        await PutAsync("restored", new { callback_url = $"{Url}/former", authorization = "Bearer former", secret = First, headers = new { A = "former", B = "former" }, transformation = "" });
+        await PutAsync(
+            "restored",
+            new
+            {
+                callback_url = $"{Url}/former",
+                authorization = "Bearer former",
+                secret = First,
+                headers = new { A = "former", B = "former" },
+                transformation = ""
+            });
         await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/restored-oauth");
         var plans = await ImportAsync(json);
 
@@ -135,7 +150,15 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
     [Fact]
     public async Task An_import_restores_the_secrets_that_it_can_decrypt_and_names_the_others()
     {
-        await PutAsync("partial", new { callback_url = Url, authorization = "Bearer a", secret = First, headers = new { A = "a", B = "b", C = "c", D = "d", E = "e" } });
+        await PutAsync(
+            "partial",
+            new
+            {
+                callback_url = Url,
+                authorization = "Bearer a",
+                secret = First,
+                headers = new { A = "a", B = "b", C = "c", D = "d", E = "e" }
+            });
         var row = JsonNode.Parse(await ExportAsync("partial"))![0]!;
         var secrets = row["encrypted_secrets"]!;
         secrets["authorization"] = Vaults.InMemory().Export(new Secret("Bearer a"), "partial", "authorization");
@@ -197,7 +220,13 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         var valid = SettingsChange.None with { CallbackUrl = Url, MaxInFlight = 2 };
         await StoreUncheckedAsync("old-client", valid with { ClientCertificate = expired.Pem, ClientKey = vault.Encrypt(new Secret(expired.Key)) });
         await StoreUncheckedAsync("old-ca", valid with { TrustedCa = expired.Pem });
-        await StoreUncheckedAsync("old-value", valid with { Headers = HeaderCollection.None.With("A", vault.Encrypt(new Secret("a\u200bb"))).With("B", vault.Encrypt(new Secret("b"))) });
+        await StoreUncheckedAsync(
+            "old-value",
+            valid with
+            {
+                Headers = HeaderCollection.None.With("A", vault.Encrypt(new Secret("a\u200bb")))
+                    .With("B", vault.Encrypt(new Secret("b")))
+            });
         await StoreUncheckedAsync("old-expression", valid with { Transformation = "abs(user)" });
         string[] ids = ["old-client", "old-ca", "old-value", "old-expression"];
         var json = await ExportAsync(ids);
@@ -246,7 +275,15 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
     public async Task Settings_at_their_limits_fit_into_one_import()
     {
         var value = new string('x', 4_096);
-        await PutAsync("large", new { callback_url = Url, authorization = value, transformation = $"{{a: '{value[10..]}'}}", filter = $"user.id != '{value[20..]}'" });
+        await PutAsync(
+            "large",
+            new
+            {
+                callback_url = Url,
+                authorization = value,
+                transformation = $"{{a: '{value[10..]}'}}",
+                filter = $"user.id != '{value[20..]}'"
+            });
         for (var i = 0; i < SettingsRules.MaxHeaders; i++)
         {
             await PutAsync("large", new { headers = new Dictionary<string, string> { [$"H{i}"] = value } });

@@ -117,7 +117,8 @@ public sealed class EvictionRulesTests
         {
             var random = Generators.CreateRandom(caseNumber);
             var hasOlderNode = caseNumber % 10 == 0
-                && scenario is not (nameof(Any_one_node_takes_over_from_dead_nodes) or nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
+                && scenario is not (nameof(Any_one_node_takes_over_from_dead_nodes)
+                    or nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
             var cluster = new SimulatedCluster(
                 random, Math.Max(2, random.Next(6)), hasOlderNode, silence => Disable(silence, withoutClause), check => Disable(check, withoutClause),
                 outage => Disable(outage, withoutClause));

@@ -49,10 +49,14 @@ public sealed class NodeShutdownTests
         await using var node = await ApiNode.StartAsync();
         // Another system's shutdown signals the first stage, while the node keeps serving requests.
         using var other = ActorSystem.Create("other");
-        node.Services.GetRequiredService<NodeShutdown>().Follow(other, () => { }, await node.System.ActorSelection($"/user/{LessonGateway.Name}").ResolveOne(TimeSpan.FromSeconds(30)));
+        node.Services.GetRequiredService<NodeShutdown>().Follow(
+            other,
+            () => { },
+            await node.System.ActorSelection($"/user/{LessonGateway.Name}").ResolveOne(TimeSpan.FromSeconds(30)));
         await CoordinatedShutdown.Get(other).Run(CoordinatedShutdown.UnknownReason.Instance);
 
-        using var response = await node.Http.PostAsJsonAsync("/v1/events", new { events = new[] { new { subscription = "customer-1", event_id = "event-1" } } });
+        using var response = await node.Http.PostAsJsonAsync(
+            "/v1/events", new { events = new[] { new { subscription = "customer-1", event_id = "event-1" } } });
         Assert.True(response.Headers.ConnectionClose);
         var receipt = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("receipts")[0];
         Assert.Equal(("Overloaded", 1), (receipt.GetProperty("reason").GetString(), receipt.GetProperty("retry_after").GetInt32()));

@@ -69,7 +69,11 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
         await UntilAsync(() => Cluster.IsTerminated, "it gave way", B, C);
-        Assert.Contains(_lines, l => l.Contains("Split brain", StringComparison.Ordinal) && l.Contains(B, StringComparison.Ordinal) && l.EndsWith("this node is shutting down.", StringComparison.Ordinal));
+        Assert.Contains(
+            _lines,
+            l => l.Contains("Split brain", StringComparison.Ordinal)
+                && l.Contains(B, StringComparison.Ordinal)
+                && l.EndsWith("this node is shutting down.", StringComparison.Ordinal));
     }
 
     [Fact]

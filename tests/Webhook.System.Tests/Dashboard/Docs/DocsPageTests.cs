@@ -68,7 +68,10 @@ public sealed class DocsPageTests(KeyedNode keyed, Chromium chromium) : IClassFi
     [Fact]
     public void Every_button_that_the_guide_names_exists_in_the_portal()
     {
-        var pages = string.Concat(Directory.GetFiles(Repository.PathOf("src", "Webhook.Cluster", "Dashboard", "Subscription"), "*.razor", SearchOption.AllDirectories).Select(File.ReadAllText));
+        var pages = string.Concat(Directory
+            .GetFiles(
+                Repository.PathOf("src", "Webhook.Cluster", "Dashboard", "Subscription"), "*.razor", SearchOption.AllDirectories)
+            .Select(File.ReadAllText));
         var named = Regex.Matches(GuideText.All, "(?:[Cc]lick|[Uu]nder) \\*\\*(.+?)\\*\\*").Select(button => button.Groups[1].Value).ToHashSet();
         Assert.Contains("Send test", named);
         Assert.All(named, button => Assert.Contains(button, pages, StringComparison.Ordinal));

@@ -42,11 +42,18 @@ public sealed class FrameworkTests
 
     [Fact]
     public Task Express_raw_body_passes_verification() =>
-        AssertVerifiesSignaturesAsync("receiver.mjs", Express.Replace("ROUTE", CodeFor("Express")[1], StringComparison.Ordinal).Replace("BODY", CodeFor("Express")[0], StringComparison.Ordinal), "node receiver.mjs");
+        AssertVerifiesSignaturesAsync(
+            "receiver.mjs",
+            Express.Replace("ROUTE", CodeFor("Express")[1], StringComparison.Ordinal)
+                .Replace("BODY", CodeFor("Express")[0], StringComparison.Ordinal),
+            "node receiver.mjs");
 
     [Fact]
     public Task Flask_raw_body_passes_verification() =>
-        AssertVerifiesSignaturesAsync("receiver.py", Flask.Replace("BODY", CodeFor("Flask")[0], StringComparison.Ordinal), "flask --app receiver run --port 8000");
+        AssertVerifiesSignaturesAsync(
+            "receiver.py",
+            Flask.Replace("BODY", CodeFor("Flask")[0], StringComparison.Ordinal),
+            "flask --app receiver run --port 8000");
 
     private static async Task AssertVerifiesSignaturesAsync(string file, string program, string command)
     {

@@ -75,14 +75,20 @@ public sealed class MissingEventTests(SharedNode shared, SharedPostgres postgres
         Assert.Contains("\"webhook-complete-until\"", test.GetRawText(), StringComparison.Ordinal);
         await using var sqlite = new SqliteConnection("Data Source=:memory:");
         await CreateTableAsync(sqlite);
-        await StoreAsync(sqlite, endpoint.All.Where(r => r.WebhookId is "event-1" or "event-2" or "event-4" or "event-5").Select(r => (r.WebhookId, Number(r, "webhook-sequence"))));
+        await StoreAsync(
+            sqlite,
+            endpoint.All.Where(r => r.WebhookId is "event-1" or "event-2" or "event-4" or "event-5")
+                .Select(r => (r.WebhookId, Number(r, "webhook-sequence"))));
         Assert.Equal([(3, 3), (6, 6)], await FindGapsAsync(sqlite, completeUntil: 6));
 
         var found = await shared.Node.GetAsync($"/v1/subscriptions/{Id}/events?state=all&search=%233");
         var lost = Assert.Single(found.GetProperty("events").EnumerateArray());
         Assert.Equal(("event-3", 3), (lost.GetProperty("event_id").GetString(), lost.GetProperty("number").GetInt32()));
         var detail = await shared.Node.GetAsync($"/v1/subscriptions/{Id}/events/event-3");
-        Assert.All(new[] { "curl", "powershell" }, command => Assert.Matches("webhook-sequence\\W+3\\W.*\n?.*webhook-complete-until\\W+6\\W", detail.GetProperty(command).GetString()));
+        Assert.All(
+            new[] { "curl", "powershell" },
+            command => Assert.Matches(
+                "webhook-sequence\\W+3\\W.*\n?.*webhook-complete-until\\W+6\\W", detail.GetProperty(command).GetString()));
 
         await shared.Node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/replay", """{"events":["event-3"]}""");
         await endpoint.CountAsync(8);

@@ -68,11 +68,17 @@ internal sealed class SampleReceiver : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private string UseTestPort(string code) => code.Replace("localhost", "127.0.0.1", StringComparison.Ordinal).Replace("8000", $"{_port}", StringComparison.Ordinal);
+    private string UseTestPort(string code) =>
+        code.Replace("localhost", "127.0.0.1", StringComparison.Ordinal).Replace("8000", $"{_port}", StringComparison.Ordinal);
 
     private void Run(string commands)
     {
-        var start = new ProcessStartInfo("bash", ["-c", commands]) { WorkingDirectory = _folder.Path, RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo("bash", ["-c", commands])
+        {
+            WorkingDirectory = _folder.Path,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true
+        };
         start.Environment["PYTHONPATH"] = Path.Combine(ReferenceLibrary.Folder, "python");
         // Keep build servers from outliving the test.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";

@@ -19,7 +19,9 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
         await ReferenceLibrary.InstallAsync();
         await using var receiver = await SampleReceiver.StartAsync(language);
         Assert.Contains(" 204 ", await receiver.SendSampleAsync(), StringComparison.Ordinal);
-        await Eventually.TrueAsync(() => receiver.Printed.Contains("#1 event-1: Sample Sampleson completed A Sample Lesson", StringComparison.Ordinal), "the receiver prints the event");
+        await Eventually.TrueAsync(
+            () => receiver.Printed.Contains("#1 event-1: Sample Sampleson completed A Sample Lesson", StringComparison.Ordinal),
+            "the receiver prints the event");
         Assert.Contains(" 401 ", await receiver.SendSampleAsync(OtherSecret), StringComparison.Ordinal);
 
         // Sign with the guide's secret, then rotate twice. The second rotation retires the receiver's secret.
@@ -60,10 +62,22 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
     [InlineData("escaped_text", "Buffer.concat(chunks)", "JSON.stringify(JSON.parse(Buffer.concat(chunks)))")]
     [InlineData("missing_signature", "request.headers);", "{ 'webhook-signature': sign(request, chunks), ...request.headers });")]
     [InlineData("duplicate_event", "writeHead(204)", "writeHead(seen.size < seen.add(id).size ? 204 : 409)")]
-    [InlineData("wrong_signature", "request.headers);", "{ ...request.headers, 'webhook-signature': request.headers['webhook-signature'] && sign(request, chunks) });")]
-    [InlineData("old_timestamp", "event = webhook.verify(", "if (!request.headers['webhook-signature'].includes(sign(request, chunks))) throw 0; event = JSON.parse(")]
-    [InlineData("several_signatures", "request.headers);", "{ ...request.headers, 'webhook-signature': request.headers['webhook-signature']?.split(' ')[0] });")]
-    [InlineData("several_signatures", "event = webhook.verify(", "if (sign(request, chunks) !== request.headers['webhook-signature']) throw 0; event = webhook.verify(")]
+    [InlineData(
+        "wrong_signature",
+        "request.headers);",
+        "{ ...request.headers, 'webhook-signature': request.headers['webhook-signature'] && sign(request, chunks) });")]
+    [InlineData(
+        "old_timestamp",
+        "event = webhook.verify(",
+        "if (!request.headers['webhook-signature'].includes(sign(request, chunks))) throw 0; event = JSON.parse(")]
+    [InlineData(
+        "several_signatures",
+        "request.headers);",
+        "{ ...request.headers, 'webhook-signature': request.headers['webhook-signature']?.split(' ')[0] });")]
+    [InlineData(
+        "several_signatures",
+        "event = webhook.verify(",
+        "if (sign(request, chunks) !== request.headers['webhook-signature']) throw 0; event = webhook.verify(")]
     public async Task A_sample_without_one_safeguard_fails_exactly_that_check(string name, string safeguard, string flaw)
     {
         const string Declarations = """
@@ -78,7 +92,10 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
 
         var result = await shared.Node.OkAsync(HttpMethod.Post, $"{PathOf(receiver)}/check");
 
-        Assert.Equal(name, Assert.Single(result.GetProperty("checks").EnumerateArray(), check => !check.GetProperty("passed").GetBoolean()).GetProperty("name").GetString());
+        Assert.Equal(
+            name,
+            Assert.Single(result.GetProperty("checks").EnumerateArray(), check => !check.GetProperty("passed").GetBoolean())
+                .GetProperty("name").GetString());
         Assert.Equal(name is "wrong_signature" or "missing_signature", result.GetProperty("warning").GetString() is not null);
     }
 

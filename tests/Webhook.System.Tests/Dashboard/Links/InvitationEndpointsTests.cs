@@ -130,8 +130,16 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
     {
         var links = _node.Services.GetRequiredService<CustomerLinks>();
         using var customer = new ScriptlessBrowser(_node);
-        Assert.Equal(HttpStatusCode.Gone, await PostAsync(customer, "accept", links.EncryptInvitation(new Invitation("invited-4", "ops", 0), DateTimeOffset.UtcNow.AddSeconds(-1))));
-        Assert.Equal(HttpStatusCode.Gone, await PostAsync(customer, "accept", links.Encrypt(new CustomerLink("invited-4", 0, "ops"), DateTimeOffset.UtcNow.AddDays(1))));
+        Assert.Equal(
+            HttpStatusCode.Gone,
+            await PostAsync(
+                customer,
+                "accept",
+                links.EncryptInvitation(new Invitation("invited-4", "ops", 0), DateTimeOffset.UtcNow.AddSeconds(-1))));
+        Assert.Equal(
+            HttpStatusCode.Gone,
+            await PostAsync(
+                customer, "accept", links.Encrypt(new CustomerLink("invited-4", 0, "ops"), DateTimeOffset.UtcNow.AddDays(1))));
         Assert.Null(links.Decrypt(await InviteAsync("invited-4")));
     }
 

@@ -119,11 +119,16 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
     private async Task<string> MailedLinkAsync(string id, string url)
     {
         keyed.Node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", KeyedNode.OperatorKey);
-        await keyed.Node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(new { callback_url = url, contact_email = "ann@example.com" }));
+        await keyed.Node.OkAsync(
+            HttpMethod.Put,
+            $"/v1/subscriptions/{id}",
+            JsonSerializer.Serialize(new { callback_url = url, contact_email = "ann@example.com" }));
         var issued = await keyed.Node.Services.GetRequiredService<LinkIssuer>().IssueToContactAsync(await ViewAsync(id), TimeSpan.FromDays(30));
         return new Uri(keyed.Node.Http.BaseAddress!, Assert.IsType<IssuedLink>(issued.Value).Link).ToString();
     }
 
     private async Task<SubscriptionView> ViewAsync(string id) =>
-        Assert.IsType<SubscriptionView>((await keyed.Node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription(id), CancellationToken.None)).Value);
+        Assert.IsType<SubscriptionView>(
+            (await keyed.Node.Services.GetRequiredService<SubscriptionClient>()
+                .AskAsync(new GetSubscription(id), CancellationToken.None)).Value);
 }

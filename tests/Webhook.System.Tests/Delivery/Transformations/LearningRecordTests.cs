@@ -16,11 +16,24 @@ public sealed class LearningRecordTests
     public async Task The_recipe_produces_valid_statements()
     {
         var full = Transform(Expression, SampleLesson.Payload);
-        var zeroScore = Transform(Expression, Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(SampleLesson.Payload.Span).Replace("87.5", "0", StringComparison.Ordinal)));
+        var zeroScore = Transform(
+            Expression,
+            Encoding.UTF8.GetBytes(
+                Encoding.UTF8.GetString(SampleLesson.Payload.Span).Replace("87.5", "0", StringComparison.Ordinal)));
 
         Assert.Contains("\"score\":{\"raw\":0,", zeroScore, StringComparison.Ordinal);
-        Assert.Equal("", await ValidateAsync(full, zeroScore, Transform(Expression, SampleLesson.Shortest), Transform(Expression, SampleLesson.Payload, isTest: true)));
-        Assert.Contains("statement.id", await ValidateAsync(full.Replace($"{EventUuid.Create("customer-1", "event-1")}", "event-1", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Equal(
+            "",
+            await ValidateAsync(
+                full,
+                zeroScore,
+                Transform(Expression, SampleLesson.Shortest),
+                Transform(Expression, SampleLesson.Payload, isTest: true)));
+        Assert.Contains(
+            "statement.id",
+            await ValidateAsync(
+                full.Replace($"{EventUuid.Create("customer-1", "event-1")}", "event-1", StringComparison.Ordinal)),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -180,7 +180,9 @@ public sealed class RepairPropertyTests
         {
             var state = _running!.State;
             var isStored = TryWrite(
-                AcceptanceRules.IsKnown(state, eventId) ? CommitBarrier.Create(Now) : new EventAccepted(eventId, Now, default) { Number = state.LastNumber + 1 });
+                AcceptanceRules.IsKnown(state, eventId)
+                    ? CommitBarrier.Create(Now)
+                    : new EventAccepted(eventId, Now, default) { Number = state.LastNumber + 1 });
             if (isStored)
             {
                 _owed.Add(eventId);

@@ -34,7 +34,9 @@ internal static class HostileSystem
     /// <param name="more">Further settings.</param>
     public static ActorSystem Plain(DotNettySslSetup? tls = null, string name = "hostile", string more = "")
     {
-        var config = ConfigurationFactory.ParseString($"{more}\nakka.remote.dot-netty.tcp.enable-ssl = {(tls is null ? "false" : "true")}").WithFallback(Remote);
+        var config = ConfigurationFactory
+            .ParseString($"{more}\nakka.remote.dot-netty.tcp.enable-ssl = {(tls is null ? "false" : "true")}")
+            .WithFallback(Remote);
         var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
         return ActorSystem.Create(name, tls is null ? setup : setup.And(tls)).ReleaseOnTermination();
     }

@@ -63,7 +63,12 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
         try
         {
             await stream.AuthenticateAsClientAsync(
-                new SslClientAuthenticationOptions { TargetHost = "node", ClientCertificates = withStrangeCertificate ? [cluster.Strange] : null }, timeout.Token);
+                new SslClientAuthenticationOptions
+                {
+                    TargetHost = "node",
+                    ClientCertificates = withStrangeCertificate ? [cluster.Strange] : null
+                },
+                timeout.Token);
             await stream.WriteAsync(new byte[64], timeout.Token);
             read = await stream.ReadAsync(new byte[64], timeout.Token);
         }
@@ -148,7 +153,10 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
         Assert.Contains("was not issued by", Assert.Single(Faults(("Remoting:Tls:AuthorityPath", theirs))), StringComparison.Ordinal);
         Assert.Contains("akka.ssl.tcp://", Assert.Single(Faults(("Cluster:SeedNodes:0", "akka.tcp://webhook@127.0.0.1:4053"))), StringComparison.Ordinal);
         Assert.Empty(Faults(("Cluster:SeedNodes:0", "akka.ssl.tcp://webhook@127.0.0.1:4053")));
-        Assert.StartsWith("Webhook:Remoting:Tls:CertificatePath is missing", Assert.Single(Faults(("Remoting:Tls:CertificatePath", ""))), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Webhook:Remoting:Tls:CertificatePath is missing",
+            Assert.Single(Faults(("Remoting:Tls:CertificatePath", ""))),
+            StringComparison.Ordinal);
         var fault = Assert.Throws<ArgumentException>(() => LessonEventSender.Connect(new LessonEventSenderOptions
         {
             ContactPoints = ["127.0.0.1:1"],

@@ -49,12 +49,17 @@ public class BurstTests
             Assert.All(receipts, receipt => Assert.IsNotType<Rejected>(receipt));
         }
 
-        await Eventually.TrueAsync(() => arrived.Keys.Count(id => id.StartsWith("other", StringComparison.Ordinal)) == 300, "the others' events arrive meanwhile");
+        await Eventually.TrueAsync(
+            () => arrived.Keys.Count(id => id.StartsWith("other", StringComparison.Ordinal)) == 300,
+            "the others' events arrive meanwhile");
         Assert.False(import.IsCompleted);
 
         isFull.Set();
         Assert.All(await import.WaitAsync(WaitTimeout), receipt => Assert.IsNotType<Rejected>(receipt));
-        await Eventually.TrueAsync(() => arrived.Keys.Count(id => id.StartsWith(Busy, StringComparison.Ordinal)) == Events, "all events of the import arrive", seconds: 300);
+        await Eventually.TrueAsync(
+            () => arrived.Keys.Count(id => id.StartsWith(Busy, StringComparison.Ordinal)) == Events,
+            "all events of the import arrive",
+            seconds: 300);
 
         Task<Receipt> SendAsync(string subscription, int number) => sender.SendAsync(Lessons.Sample(subscription, $"{subscription}-{number}"));
     }

@@ -60,7 +60,10 @@ public sealed class HttpsCertificateTests : IDisposable
     {
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(settings.Select(s => KeyValuePair.Create($"Kestrel:Certificates:Default:{s.Key}", (string?)s.Value))).Build();
-        return new HttpsCertificate(configuration, new HostingEnvironment { ContentRootPath = _folder.Path }, new LoggerFactory([_log]).CreateLogger<HttpsCertificate>());
+        return new HttpsCertificate(
+            configuration,
+            new HostingEnvironment { ContentRootPath = _folder.Path },
+            new LoggerFactory([_log]).CreateLogger<HttpsCertificate>());
     }
 
     /// <summary>The certificate that a new connection presents after a refresh.</summary>

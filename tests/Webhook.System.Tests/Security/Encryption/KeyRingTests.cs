@@ -170,7 +170,8 @@ public sealed class KeyRingTests : IDisposable
         using (var connection = _folder.OpenDatabase().Connect())
         {
             var year = DateTimeOffset.UtcNow.Year;
-            connection.Execute($"UPDATE {DatabaseKeyRepository.Name} SET xml = replace(replace(xml, 'Date>{year}', 'Date>{year - 4}'), 'Date>{year + 1}', 'Date>{year - 3}')");
+            connection.Execute(
+                $"UPDATE {DatabaseKeyRepository.Name} SET xml = replace(replace(xml, 'Date>{year}', 'Date>{year - 4}'), 'Date>{year + 1}', 'Date>{year - 3}')");
         }
 
         vault = new SecretVault(() => InDatabase().Load(NullLoggerFactory.Instance), TimeProvider.System);
@@ -200,7 +201,8 @@ public sealed class KeyRingTests : IDisposable
 
     private string[] KeyFiles() => Directory.GetFiles(Path.Combine(_folder.Path, KeyRing.FolderName));
 
-    private SecretVault Vault(SecretsOptions options, bool inDatabase = false) => new(() => Ring(options, inDatabase).Load(NullLoggerFactory.Instance), TimeProvider.System);
+    private SecretVault Vault(SecretsOptions options, bool inDatabase = false) =>
+        new(() => Ring(options, inDatabase).Load(NullLoggerFactory.Instance), TimeProvider.System);
 
     private string[] WarningsOfAStart(SecretsOptions options)
     {

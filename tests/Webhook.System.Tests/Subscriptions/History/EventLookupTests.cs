@@ -210,7 +210,8 @@ public sealed class EventLookupTests : IDisposable
 
         await journal.FlushAsync();
         var filter = new EventFilter(EventFilter.Delivered, "learner", DateTimeOffset.MinValue, SimulatedJournal.Start.AddHours(2));
-        var page = await new EventHistory(new JournalReader(_database), maxScannedRecords: 1).DeliveredAsync(Id, new GenerationStart(1), filter, null, 25, CancellationToken.None);
+        var page = await new EventHistory(new JournalReader(_database), maxScannedRecords: 1)
+            .DeliveredAsync(Id, new GenerationStart(1), filter, null, 25, CancellationToken.None);
         Assert.Equal(["e2", "e1"], page.Events.Select(e => e.EventId));
     }
 

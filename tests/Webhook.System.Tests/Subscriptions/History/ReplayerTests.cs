@@ -151,7 +151,11 @@ public sealed class ReplayerTests
         foreach (var number in new[] { 1, 2 })
         {
             journal.Now += TimeSpan.FromMinutes(20);
-            journal.Write(new EventAccepted("reused", journal.Now, Encoding.UTF8.GetBytes($$"""{"score":{{number}}}""")) { Number = number, IsFiltered = true });
+            journal.Write(new EventAccepted("reused", journal.Now, Encoding.UTF8.GetBytes($$"""{"score":{{number}}}"""))
+            {
+                Number = number,
+                IsFiltered = true
+            });
         }
 
         await journal.FlushAsync();

@@ -39,7 +39,8 @@ public sealed class StatementPropertyTests
             {
                 for (var steps = _random.Next(14); steps > 0; steps--)
                 {
-                    journal.Now += TimeSpan.FromTicks(_random.NextInt64(Pick([TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerMinute, 10 * TimeSpan.TicksPerHour])));
+                    journal.Now += TimeSpan.FromTicks(_random.NextInt64(
+                        Pick([TimeSpan.TicksPerMillisecond, TimeSpan.TicksPerMinute, 10 * TimeSpan.TicksPerHour])));
                     await StepAsync();
                 }
 
@@ -114,7 +115,12 @@ public sealed class StatementPropertyTests
                 case >= 90 and < 96 when _model.Count > 0:
                     // Even numbers are erased by id alone, as by older versions.
                     var erased = Pick([.. _model.Values]).Event;
-                    await RemoveAsync(erased, id => new EventsErased([id], journal.Now) { Events = erased.Number % 2 == 0 ? null : [new(id, erased.AcceptedAt)] });
+                    await RemoveAsync(
+                        erased,
+                        id => new EventsErased([id], journal.Now)
+                        {
+                            Events = erased.Number % 2 == 0 ? null : [new(id, erased.AcceptedAt)]
+                        });
                     break;
                 case >= 98:
                     journal.Write(new SubscriptionCancelled(journal.Now) { RetainedFrom = journal.Now });
@@ -184,7 +190,8 @@ public sealed class StatementPropertyTests
                 + $"Missing:\n{string.Join('\n', expected.Except(actual))}\n"
                 + $"Unexpected:\n{string.Join('\n', actual.Except(expected))}");
 
-        private static string Format(StatementLine line) => $"{line.Event.Number},{line.Event.EventId},{line.Event.AcceptedAt:O},{line.Event.DeliveredAt:O},{line.State}";
+        private static string Format(StatementLine line) =>
+            $"{line.Event.Number},{line.Event.EventId},{line.Event.AcceptedAt:O},{line.Event.DeliveredAt:O},{line.State}";
 
         private static DateTimeOffset Stored(DateTimeOffset at) => DateTimeOffset.FromUnixTimeMilliseconds(at.ToUnixTimeMilliseconds());
 

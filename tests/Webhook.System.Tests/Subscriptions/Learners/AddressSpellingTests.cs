@@ -51,12 +51,20 @@ public sealed class AddressSpellingTests
         {
             foreach (var (i, (stored, _)) in Addresses.Index())
             {
-                var payload = new { user = new { id = $"{i}", name = "A", email = stored }, lesson = new { id = "1", title = "B" }, completed_at = kind == "rejected" ? "?" : "2026-01-01T00:00:00Z" };
+                var payload = new
+                {
+                    user = new { id = $"{i}", name = "A", email = stored },
+                    lesson = new { id = "1", title = "B" },
+                    completed_at = kind == "rejected" ? "?" : "2026-01-01T00:00:00Z"
+                };
                 var (status, _) = await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/acme/events", JsonSerializer.Serialize(payload), $"{kind}-{i}");
                 Assert.Equal(kind == "rejected" ? HttpStatusCode.UnprocessableEntity : HttpStatusCode.Accepted, status);
             }
 
-            await node.AwaitAsync("acme", view => view.GetProperty("undelivered").GetInt32() == 0 || view.GetProperty("phase").GetString() == "Paused", "all are delivered");
+            await node.AwaitAsync(
+                "acme",
+                view => view.GetProperty("undelivered").GetInt32() == 0 || view.GetProperty("phase").GetString() == "Paused",
+                "all are delivered");
         }
 
         async Task<List<string>> CallAsync(string path, string email)

@@ -154,7 +154,8 @@ public sealed class ErasureScopeTests(OwnNode own) : IClassFixture<OwnNode>
         var kept = Assert.Single(await FindAsync(other));
         Assert.Equal(("replayed", other), (kept.GetProperty("event_id").GetString(), kept.GetProperty("learner").GetProperty("id").GetString()));
 
-        async Task<List<JsonElement>> FindAsync(string id) => Events(await node.OkAsync(HttpMethod.Post, "/v1/learners/search", JsonSerializer.Serialize(new { id })));
+        async Task<List<JsonElement>> FindAsync(string id) =>
+            Events(await node.OkAsync(HttpMethod.Post, "/v1/learners/search", JsonSerializer.Serialize(new { id })));
     }
 
     [Fact]

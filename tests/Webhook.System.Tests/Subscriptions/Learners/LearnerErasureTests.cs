@@ -110,7 +110,8 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
 
             await node.Services.GetRequiredService<Database>().WriteAsync(
                 connection => connection.ExecuteAsync(
-                    "UPDATE journal SET manifest = 'damaged' WHERE persistence_id = @id AND sequence_number = 2", new DataParameter("id", SubscriptionActor.PersistenceIdOf("damaged"))),
+                    "UPDATE journal SET manifest = 'damaged' WHERE persistence_id = @id AND sequence_number = 2",
+                    new DataParameter("id", SubscriptionActor.PersistenceIdOf("damaged"))),
                 CancellationToken.None);
         }
 
@@ -124,7 +125,8 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
         while ((after = pages[^1].GetProperty("next").GetString()) is not null);
 
         Assert.Equal("damaged", Assert.Single(pages.SelectMany(page => page.GetProperty("unanswered").EnumerateArray())).GetString());
-        var erased = pages.SelectMany(page => page.GetProperty("events").EnumerateArray()).Select(e => $"{e.GetProperty("subscription")} {e.GetProperty("event_id")}");
+        var erased = pages.SelectMany(page => page.GetProperty("events").EnumerateArray())
+            .Select(e => $"{e.GetProperty("subscription")} {e.GetProperty("event_id")}");
         Assert.Equal(["damaged event-1", "damaged event-2", "sound event-1", "sound event-2"], erased.Order(StringComparer.Ordinal));
     }
 }

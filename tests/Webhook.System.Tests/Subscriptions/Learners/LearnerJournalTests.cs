@@ -79,7 +79,9 @@ public sealed class LearnerJournalTests : IDisposable
             all.AddRange(expected);
         }
 
-        Assert.All(["delivered", "filtered", "dropped", "Parked", "Queue", "probable", "exact"], word => Assert.Contains(all, line => line.Contains(word, StringComparison.Ordinal)));
+        Assert.All(
+            ["delivered", "filtered", "dropped", "Parked", "Queue", "probable", "exact"],
+            word => Assert.Contains(all, line => line.Contains(word, StringComparison.Ordinal)));
         var batch = await new LearnerJournal(database, reader).CheckNextAsync(new LearnerRecords(keys[^1]), "", ids.ToHashSet(), CancellationToken.None);
         Assert.Empty(batch.InRecords.Concat(batch.InSnapshots));
     }

@@ -33,7 +33,9 @@ public sealed class ProblemQueryTests : IDisposable
             connection.ExecuteAsync("UPDATE webhook_subscriptions SET facts_sequence = NULL WHERE id LIKE '%7'"));
 
         var search = new SubscriptionListSearch(table, null, Delivery, new FakeTimeProvider(Now));
-        var rows = (await search.SortedAsync(new(), SubscriptionListOrder.By(SubscriptionListColumn.Status), 0, 500)).Select(row => StatusRules.AddTo(row, Policy, Now)).ToList();
+        var rows = (await search.SortedAsync(new(), SubscriptionListOrder.By(SubscriptionListColumn.Status), 0, 500))
+            .Select(row => StatusRules.AddTo(row, Policy, Now))
+            .ToList();
         Assert.DoesNotContain(rows, row => row.SequenceNumber == 2 && (row.Facts is not null || row.Status == StatusRules.Healthy));
         var worst = rows.Select(row => row.Problems is [var first, ..] ? (int)first.Kind : int.MaxValue).ToList();
         Assert.Equal(worst.Order(), worst);

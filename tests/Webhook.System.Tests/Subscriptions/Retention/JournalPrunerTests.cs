@@ -116,7 +116,10 @@ public sealed class JournalPrunerTests : IDisposable
         var start = new GenerationStart(0) { Latest = Expired + staying, FollowUpsFrom = tracksFollowUps ? 1 : null };
         _statements = 0;
         await pruner.RunAsync(new PayloadDeletion(id, Expired + staying, Now.AddDays(-1), [], EventQueue.None) { Start = start });
-        Assert.Equal(staying, await connection.ExecuteAsync<int>("SELECT COUNT(*) FROM journal WHERE persistence_id = @id", new DataParameter("id", $"subscription-{id}")));
+        Assert.Equal(
+            staying,
+            await connection.ExecuteAsync<int>(
+                "SELECT COUNT(*) FROM journal WHERE persistence_id = @id", new DataParameter("id", $"subscription-{id}")));
         return _statements;
     }
 }

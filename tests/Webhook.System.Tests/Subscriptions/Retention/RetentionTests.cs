@@ -28,7 +28,11 @@ public sealed class RetentionTests : IDisposable
     public async Task Only_finished_events_payloads_are_deleted_within_a_day_of_expiry(string provider)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId.StartsWith("stuck", StringComparison.Ordinal) ? 422 : 200);
-        await using (var node = await StartAsync(provider, "--Webhook:Delivery:Interval=00:00:00.2", "--Webhook:Delivery:Retries=1", "--Webhook:Cluster:PassivateAfter=00:00:01"))
+        await using (var node = await StartAsync(
+            provider,
+            "--Webhook:Delivery:Interval=00:00:00.2",
+            "--Webhook:Delivery:Retries=1",
+            "--Webhook:Cluster:PassivateAfter=00:00:01"))
         {
             foreach (var id in new[] { "quiet", "shared", "cancelled" })
             {
@@ -40,13 +44,22 @@ public sealed class RetentionTests : IDisposable
             await Task.WhenAll(Enumerable.Range(0, 199).Select(i => SendAsync(node, "shared", i == 100 ? "stuck" : $"many-{i}")));
             // Parking needs a delivery after the refusal, and the stuck event may have arrived last.
             await SendAsync(node, "shared", "many-199");
-            await node.AwaitAsync("shared", v => v.GetProperty("parked").GetInt32() == 1 && v.GetProperty("undelivered").GetInt32() == 0, "one is parked and the others delivered");
+            await node.AwaitAsync(
+                "shared",
+                v => v.GetProperty("parked").GetInt32() == 1 && v.GetProperty("undelivered").GetInt32() == 0,
+                "one is parked and the others delivered");
             await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/cancelled/pause");
             await SendAsync(node, "cancelled", "left");
             await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/cancelled");
 
             await LaterSweep.RunAsync(node, Retention);
-            string[] planted = ["Learner quiet one", "Learner cancelled left", "Learner shared stuck", .. Enumerable.Range(0, 200).Select(i => $"Learner shared many-{i}")];
+            string[] planted =
+            [
+                "Learner quiet one",
+                "Learner cancelled left",
+                "Learner shared stuck",
+                .. Enumerable.Range(0, 200).Select(i => $"Learner shared many-{i}")
+            ];
             Assert.Equal(202, planted.Intersect(await NamesAsync()).Count());
             Assert.Equal(1, (await ReplayAsync(node, "quiet", "one")).GetProperty("queued").GetInt32());
             await endpoint.CountAsync(203);
@@ -66,7 +79,9 @@ public sealed class RetentionTests : IDisposable
         endpoint.Answer = _ => 200;
         Assert.Equal(1, (await ReplayAsync(next, "shared", "stuck")).GetProperty("queued").GetInt32());
         await Eventually.TrueAsync(
-            () => endpoint.All[^1] is { WebhookId: "stuck" } last && Encoding.UTF8.GetString(last.Body).Contains("Learner shared stuck", StringComparison.Ordinal), "the parked event is whole");
+            () => endpoint.All[^1] is { WebhookId: "stuck" } last
+                && Encoding.UTF8.GetString(last.Body).Contains("Learner shared stuck", StringComparison.Ordinal),
+            "the parked event is whole");
         await next.AwaitAsync("shared", v => v.GetProperty("delivered").GetInt64() == 200, "all are delivered");
         await LaterSweep.RunAsync(next, Retention + TimeSpan.FromDays(2));
         Assert.Empty(await NamesAsync());
@@ -191,7 +206,10 @@ public sealed class RetentionTests : IDisposable
         await using var next = await StartAsync(provider);
         Assert.Equal("duplicate", (await SendAsync(next, "b", "waits-ann", "ann")).GetProperty("receipt").GetString(), ignoreCase: true);
         await next.OkAsync(HttpMethod.Post, "/v1/subscriptions/b/resume");
-        await next.AwaitAsync("b", v => v.GetProperty("delivered").GetInt64() == 1 && v.GetProperty("undelivered").GetInt32() == 0, "what is left is delivered");
+        await next.AwaitAsync(
+            "b",
+            v => v.GetProperty("delivered").GetInt64() == 1 && v.GetProperty("undelivered").GetInt32() == 0,
+            "what is left is delivered");
         Assert.Equal("waits-ben", endpoint.All[^1].WebhookId);
         Assert.DoesNotContain(endpoint.All, r => r.WebhookId == "waits-ann");
     }
@@ -243,7 +261,13 @@ public sealed class RetentionTests : IDisposable
         _server ??= provider == DatabaseProvider.Sqlite ? null : await EmptyDatabase.CreateOnServerAsync(provider);
         return _server is null
             ? await ApiNode.StartAsync(_folder, settings)
-            : await ApiNode.StartAsync(_folder, [$"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={_server.ConnectionString}", .. settings]);
+            : await ApiNode.StartAsync(
+                _folder,
+                [
+                    $"--Webhook:Persistence:Provider={provider}",
+                    $"--Webhook:Persistence:ConnectionString={_server.ConnectionString}",
+                    .. settings
+                ]);
     }
 
     private static Task<JsonElement> SendAsync(ApiNode node, string id, string eventId) => node.OkAsync(

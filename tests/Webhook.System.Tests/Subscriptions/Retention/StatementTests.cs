@@ -74,7 +74,10 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         Assert.Equal(expected, await LinesAsync());
 
         var erased = await _node.OkAsync(HttpMethod.Post, "/v1/erasures", """{"email":"ANN@example.com"}""");
-        Assert.Equal(["0012", "1E5"], erased.GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event_id").GetString()).Order(StringComparer.Ordinal));
+        Assert.Equal(
+            ["0012", "1E5"],
+            erased.GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event_id").GetString())
+                .Order(StringComparer.Ordinal));
         (expected[0], expected[4]) = ("1,,delivered", "5,,delivered");
         Assert.Equal(expected, await LinesAsync());
 
@@ -114,7 +117,8 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
 
     private Task<JsonElement> SendAsync(string eventId, string learner) => _node.OkAsync(
         HttpMethod.Post, $"/v1/subscriptions/{Id}/events",
-        $$$"""{"user":{"id":"{{{learner}}}","name":"{{{learner}}}","email":"{{{learner}}}@example.com"},"lesson":{"id":"2","title":"T"},"completed_at":"2026-01-02T03:04:05Z"}""", eventId);
+        $$$"""{"user":{"id":"{{{learner}}}","name":"{{{learner}}}","email":"{{{learner}}}@example.com"},"lesson":{"id":"2","title":"T"},"completed_at":"2026-01-02T03:04:05Z"}""",
+        eventId);
 
     private Task<string> ReadAsync() => _node.Http.GetStringAsync(new Uri($"/v1/subscriptions/{Id}/statement", UriKind.Relative));
 
@@ -122,7 +126,9 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     private async Task<List<string>> LinesAsync() =>
     [
         .. (await ReadAsync()).Split("\r\n", StringSplitOptions.RemoveEmptyEntries).Skip(1)
-            .Select(line => line.Split(',')).Select(cells => $"{cells[0]},{(cells[1].Length == 0 ? "" : cells[1][1..^1].Replace("\"\"", "\"", StringComparison.Ordinal))},{cells[4]}")
+            .Select(line => line.Split(','))
+            .Select(cells =>
+                $"{cells[0]},{(cells[1].Length == 0 ? "" : cells[1][1..^1].Replace("\"\"", "\"", StringComparison.Ordinal))},{cells[4]}")
             .Order(StringComparer.Ordinal),
     ];
 }

@@ -58,7 +58,9 @@ public sealed class DatabaseVerifierTests : IDisposable
         Assert.Equal(new EventBalance(Delivered: 4, Queued: 2, 0, 0, 0, 0), sound.Balance);
 
         await ExecuteAsync(sql);
-        Assert.Contains((await journal.VerifyAsync()).Damage, text => text.Contains(problem, StringComparison.Ordinal) && text.Contains(detail, StringComparison.Ordinal));
+        Assert.Contains(
+            (await journal.VerifyAsync()).Damage,
+            text => text.Contains(problem, StringComparison.Ordinal) && text.Contains(detail, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -156,7 +158,10 @@ public sealed class DatabaseVerifierTests : IDisposable
             await journal.SweepAsync();
             var report = await journal.VerifyAsync();
             Assert.Empty(report.Damage);
-            Assert.Contains(report.Warnings, text => text.Contains("failover", StringComparison.Ordinal) && text.Contains("numbers 3, 5", StringComparison.Ordinal));
+            Assert.Contains(
+                report.Warnings,
+                text => text.Contains("failover", StringComparison.Ordinal)
+                    && text.Contains("numbers 3, 5", StringComparison.Ordinal));
             Assert.Equal(6, report.Balance.Accepted);
         }
     }
@@ -208,11 +213,18 @@ public sealed class DatabaseVerifierTests : IDisposable
     {
         (await OpenAsync(provider)).Dispose();
         var role = $"reader_{Guid.NewGuid():N}"[..24];
-        await using (var node = await ApiNode.StartAsync($"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={_settings.ConnectionString}"))
+        await using (var node = await ApiNode.StartAsync(
+            $"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={_settings.ConnectionString}"))
         {
-            await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/b", """{"callback_url":"https://example.com/hook","authorization":"Bearer 1","headers":{"X-Key":"2"}}""");
+            await node.OkAsync(
+                HttpMethod.Put,
+                "/v1/subscriptions/b",
+                """{"callback_url":"https://example.com/hook","authorization":"Bearer 1","headers":{"X-Key":"2"}}""");
             var client = TestCertificate.Create("Client");
-            await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/b", JsonSerializer.Serialize(new { client_certificate = client.Pem, client_key = client.Key }));
+            await node.OkAsync(
+                HttpMethod.Put,
+                "/v1/subscriptions/b",
+                JsonSerializer.Serialize(new { client_certificate = client.Pem, client_key = client.Key }));
             var isMySql = provider == DatabaseProvider.MySql;
             await ExecuteAsync(
                 isMySql ? $"CREATE USER {role} IDENTIFIED BY 'secret'; GRANT SELECT ON * TO {role}"

@@ -44,9 +44,19 @@ public sealed class JournalRecordTests
         new EventsDelivered([new EventDelivered(Attempt with { Outcome = Outcome.Delivered, Status = 200 }, true)], At),
         new EventsAccepted(
             new EventsDelivered([new EventDelivered(Attempt with { Outcome = Outcome.Delivered, Status = 200 }, true)], At),
-            [new EventAccepted("event-2", At, Payload), new EventAccepted("event-3", At, "{}"u8.ToArray()) { TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01" }]),
+            [
+                new EventAccepted("event-2", At, Payload),
+                new EventAccepted("event-3", At, "{}"u8.ToArray())
+                {
+                    TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+                }
+            ]),
         new EventRefused(Attempt, new Backoff(At, At.AddMinutes(5)), true, At),
-        new AttemptFailed(Attempt with { Outcome = Outcome.Failed, Status = null, Error = "No answer.", TimedOut = true }, FailureConsequence.Wait, new Retry(2, new Backoff(At, At.AddMinutes(5))), At),
+        new AttemptFailed(
+            Attempt with { Outcome = Outcome.Failed, Status = null, Error = "No answer.", TimedOut = true },
+            FailureConsequence.Wait,
+            new Retry(2, new Backoff(At, At.AddMinutes(5))),
+            At),
         new TransformationFailed(Attempt with { Outcome = Outcome.TransformationFailed, Status = null, Error = "Not sent.", Excerpt = null }, At),
         new ParkedEventReplayed("event-1", At, Payload),
         new DeliveredEventReplayed("event-1", At, Payload),
@@ -71,7 +81,8 @@ public sealed class JournalRecordTests
     public void A_record_of_one_event_after_deliveries_is_read_as_earlier_versions_wrote_it()
     {
         var same = new EventsAccepted(
-            new EventsDelivered([new EventDelivered(Attempt with { Outcome = Outcome.Delivered, Status = 200 }, true)], At), [new EventAccepted("event-2", At, Payload)]);
+            new EventsDelivered([new EventDelivered(Attempt with { Outcome = Outcome.Delivered, Status = 200 }, true)], At),
+            [new EventAccepted("event-2", At, Payload)]);
         Assert.Equal(JournalRecords.Table.Write(same), JournalRecords.Table.Write(GoldenFile.Read(JournalRecords.Table, "journal", "ea2")));
     }
 
@@ -102,7 +113,14 @@ public sealed class JournalRecordTests
 
     public static TheoryData<object> RecordsWithPayloadsToDelete() =>
     [
-        new EventsDelivered([new EventDelivered(Attempt with { Outcome = Outcome.Delivered, Status = 200 }, true) { Late = new LatePayload(At.AddDays(-1), Payload) }], At),
+        new EventsDelivered(
+            [
+                new EventDelivered(Attempt with { Outcome = Outcome.Delivered, Status = 200 }, true)
+                {
+                    Late = new LatePayload(At.AddDays(-1), Payload)
+                }
+            ],
+            At),
         new SubscriptionSnapshot(Full(), [new StoredPayload("event-0", 5)]),
     ];
 
@@ -114,7 +132,11 @@ public sealed class JournalRecordTests
     [Fact]
     public void A_snapshot_with_events_that_are_or_were_erased_keeps_its_stored_format()
     {
-        GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full(), [new StoredPayload("event-0", StoredPayload.Everywhere)]), "erasure");
+        GoldenFile.Check(
+            JournalRecords.Table,
+            "journal",
+            new SubscriptionSnapshot(Full(), [new StoredPayload("event-0", StoredPayload.Everywhere)]),
+            "erasure");
         GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full() with { ErasureRecord = 6 }, []), "erased");
         GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full() with { FollowUps = [new RecordRange(4, 6)] }, []), "follow-ups");
         var replayed = SubscriptionRules.Apply(Full(), new ParkedEventReplayed(Full().Held.LastParked!.EventId, At.AddDays(1), Payload));
@@ -125,14 +147,22 @@ public sealed class JournalRecordTests
     public void The_times_of_erased_events_keep_their_stored_format()
     {
         GoldenFile.Check(JournalRecords.Table, "journal", new EventsErased(["event-1"], At) { Events = [new("event-1", At), new("event-2", At)] }, "times");
-        GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full(), [new StoredPayload("event-0", StoredPayload.Everywhere) { At = At }]), "times");
+        GoldenFile.Check(
+            JournalRecords.Table,
+            "journal",
+            new SubscriptionSnapshot(Full(), [new StoredPayload("event-0", StoredPayload.Everywhere) { At = At }]),
+            "times");
     }
 
     public static TheoryData<object> RecordsOfReplays() =>
     [
         new ParkedEventReplayed("event-1", At.AddDays(1), Payload) { AcceptedAt = At },
         new DeliveredEventReplayed("event-1", At.AddDays(1), Payload) { AcceptedAt = At },
-        new SubscriptionSnapshot(WithHashesOfTheFile(SubscriptionRules.Apply(Full(), new DeliveredEventReplayed("event-0", At.AddDays(1), Payload) { AcceptedAt = At }) with { FollowUps = [] }), []),
+        new SubscriptionSnapshot(
+            WithHashesOfTheFile(SubscriptionRules.Apply(
+                Full(),
+                new DeliveredEventReplayed("event-0", At.AddDays(1), Payload) { AcceptedAt = At }) with { FollowUps = [] }),
+            []),
     ];
 
     [Theory]
@@ -147,7 +177,13 @@ public sealed class JournalRecordTests
             Attempt, FailureConsequence.Wait,
             new Retry(0, new Backoff(At, At.AddSeconds(2))) { RateLimitedSince = At, QuickRetries = 2 }, At),
         new SubscriptionResumed("new data", At) { IsNewData = true },
-        new SubscriptionSnapshot(Full() with { Held = Full().Held.EndDeferrals().Refuse(Full().Held.Queued.Values.First().EventId, new Backoff(At, At.AddMinutes(5)), delivered: 7) }, []),
+        new SubscriptionSnapshot(
+            Full() with
+            {
+                Held = Full().Held.EndDeferrals()
+                    .Refuse(Full().Held.Queued.Values.First().EventId, new Backoff(At, At.AddMinutes(5)), delivered: 7)
+            },
+            []),
     ];
 
     [Theory]
@@ -157,7 +193,10 @@ public sealed class JournalRecordTests
 
     [Fact]
     public void The_reason_for_a_parked_event_keeps_its_stored_format() => GoldenFile.Check(
-        JournalRecords.Table, "journal", new SubscriptionSnapshot(Full() with { Held = Full().Held.Park(Full().Held.Queued.Values.First().EventId, Attempt) }, []), "reason");
+        JournalRecords.Table,
+        "journal",
+        new SubscriptionSnapshot(Full() with { Held = Full().Held.Park(Full().Held.Queued.Values.First().EventId, Attempt) }, []),
+        "reason");
 
     public static TheoryData<object> RecordsWithNumbers()
     {
@@ -167,7 +206,13 @@ public sealed class JournalRecordTests
         [
             new EventAccepted("event-1", At, Payload) { Number = 7 },
             // The second was removed from the record.
-            new EventsAccepted(null, [new EventAccepted("event-1", At, Payload) { Number = 7 }, new EventAccepted("event-3", At, Payload) { Number = 9 }, new EventAccepted("event-4", At, Payload) { Number = 10 }]),
+            new EventsAccepted(
+                null,
+                [
+                    new EventAccepted("event-1", At, Payload) { Number = 7 },
+                    new EventAccepted("event-3", At, Payload) { Number = 9 },
+                    new EventAccepted("event-4", At, Payload) { Number = 10 }
+                ]),
             new DeliveredEventReplayed("event-1", At, Payload) { AcceptedAt = At, Number = 7 },
             delivered,
             new SubscriptionSnapshot(numbered, []),
@@ -211,7 +256,11 @@ public sealed class JournalRecordTests
 
     public static TheoryData<object> RecordsWithOAuth()
     {
-        var settings = Settings with { Authorization = null, OAuth = new OAuthClient("https://login.example.com/token", "client-1", Sealed("CfDJ8-client"), "events") };
+        var settings = Settings with
+        {
+            Authorization = null,
+            OAuth = new OAuthClient("https://login.example.com/token", "client-1", Sealed("CfDJ8-client"), "events")
+        };
         return
         [
             new SubscriptionCreated(1, settings, At),
@@ -264,7 +313,12 @@ public sealed class JournalRecordTests
         [
             filtered,
             new EventsAccepted(null, [filtered, new EventAccepted("event-2", At, Payload) { Number = 8 }]),
-            new EventsSummarized([new EventSummary(7, "event-1") { AcceptedAt = At, IsFiltered = true }, new EventSummary(8, "event-2") { DeliveredAt = At }], At),
+            new EventsSummarized(
+                [
+                    new EventSummary(7, "event-1") { AcceptedAt = At, IsFiltered = true },
+                    new EventSummary(8, "event-2") { DeliveredAt = At }
+                ],
+                At),
         ];
         Assert.Equal(["ea5", "ea6", "es2"], records.Select(JournalRecords.Table.ManifestOf));
         Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record));
@@ -312,7 +366,13 @@ public sealed class JournalRecordTests
     {
         var settings = Settings with { Tls = new TlsSettings("certificate", new Secret("key") { IsEncrypted = true }, "CA") };
         var changed = new SettingsChanged(settings, At, IsOtherEndpoint: true);
-        object[] records = [new SubscriptionCreated(1, settings, At), changed, new SubscriptionRecreated(settings, At), new SubscriptionSnapshot(Full() with { Settings = settings }, [])];
+        object[] records =
+        [
+            new SubscriptionCreated(1, settings, At),
+            changed,
+            new SubscriptionRecreated(settings, At),
+            new SubscriptionSnapshot(Full() with { Settings = settings }, [])
+        ];
         Assert.Equal(["sc6", "ss6", "sa4", "st8"], records.Select(JournalRecords.Table.ManifestOf));
         GoldenFile.Check(JournalRecords.Table, "journal", changed, "tls");
     }
@@ -351,7 +411,8 @@ public sealed class JournalRecordTests
     {
         var several = new EventsAccepted(null, [new EventAccepted("a", At, Payload), new EventAccepted("b", At, Payload), new EventAccepted("c", At, Payload)]);
         var state = new SubscriptionEvent[] { several, new ParkedEventReplayed("event-1", At, Payload) }.Aggregate(Full(), SubscriptionRules.Apply);
-        var read = ((SubscriptionSnapshot)JournalRecords.Table.Read(JournalRecords.Table.Write(new SubscriptionSnapshot(state, [])), JournalRecords.Snapshot)).State;
+        var read = ((SubscriptionSnapshot)JournalRecords.Table.Read(
+            JournalRecords.Table.Write(new SubscriptionSnapshot(state, [])), JournalRecords.Snapshot)).State;
         Assert.Equal(state.Held.Queued.Values.Select(Facts), read.Held.Queued.Values.Select(Facts));
         Assert.Equal((9, 11), (read.LastRecord, read.LastPosition));
 
@@ -363,7 +424,8 @@ public sealed class JournalRecordTests
     [InlineData(-2, 6)]
     public void Payloads_that_are_not_as_long_as_their_record_says_are_refused(int first, int second)
     {
-        var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(new EventsAccepted(null, [new EventAccepted("a", At, "{}"u8.ToArray()), new EventAccepted("b", At, "{}"u8.ToArray())])));
+        var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(new EventsAccepted(
+            null, [new EventAccepted("a", At, "{}"u8.ToArray()), new EventAccepted("b", At, "{}"u8.ToArray())])));
         Assert.NotNull(JournalRecords.Table.Read(Encoding.UTF8.GetBytes(text), JournalRecords.EventsAccepted));
         var other = text
             .Replace("\"a\",\"bytes\":2", $"\"a\",\"bytes\":{first}", StringComparison.Ordinal)
@@ -374,15 +436,21 @@ public sealed class JournalRecordTests
     [Fact]
     public void A_snapshot_preserves_the_deduplication_window()
     {
-        var state = Enumerable.Range(0, 1_500).Aggregate(Full(), (state, i) => SubscriptionRules.Apply(state, new EventAccepted($"é{i}", At.AddTicks(i * 1_234_567), Encoding.UTF8.GetBytes($"{i}"))));
+        var state = Enumerable.Range(0, 1_500).Aggregate(
+            Full(),
+            (state, i) => SubscriptionRules.Apply(
+                state, new EventAccepted($"é{i}", At.AddTicks(i * 1_234_567), Encoding.UTF8.GetBytes($"{i}"))));
         var bytes = JournalRecords.Table.Write(new SubscriptionSnapshot(state, []));
         var read = (SubscriptionSnapshot)JournalRecords.Table.Read(bytes, JournalRecords.Snapshot);
         Assert.Equal(state.Deduplication.ByAge, read.State.Deduplication.ByAge);
         Assert.Equal(state.Held.Queued.Values.Select(e => e.Payload.ToArray()), read.State.Held.Queued.Values.Select(e => e.Payload.ToArray()));
-        var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(new SubscriptionSnapshot(Full() with { Deduplication = DeduplicationWindow.None, Held = EventQueue.None }, [])));
+        var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(
+            new SubscriptionSnapshot(Full() with { Deduplication = DeduplicationWindow.None, Held = EventQueue.None }, [])));
         Assert.NotNull(JournalRecords.Table.Read(Encoding.UTF8.GetBytes(text), JournalRecords.Snapshot));
         // A missing list of ids must fail, because an empty deduplication window would accept every event again.
-        Assert.Throws<SerializationException>(() => JournalRecords.Table.Read(Encoding.UTF8.GetBytes(text.Replace(",\"remembered_ids\":[]", "", StringComparison.Ordinal)), JournalRecords.Snapshot));
+        Assert.Throws<SerializationException>(() => JournalRecords.Table.Read(
+            Encoding.UTF8.GetBytes(text.Replace(",\"remembered_ids\":[]", "", StringComparison.Ordinal)),
+            JournalRecords.Snapshot));
         // A truncated snapshot must fail instead of yielding a different state.
         Assert.Throws<SerializationException>(() => JournalRecords.Table.Read(bytes[..^1], JournalRecords.Snapshot));
     }
@@ -391,7 +459,8 @@ public sealed class JournalRecordTests
     public void An_unencrypted_secret_is_never_written()
     {
         Assert.ThrowsAny<Exception>(() => JournalRecords.Table.Write(new SubscriptionCreated(1, Settings with { Authorization = new Secret("Bearer a") }, At)));
-        Assert.ThrowsAny<Exception>(() => JournalRecords.Table.Write(new SettingsChanged(Settings with { PreviousSecret = new Secret("x") }, At, IsOtherEndpoint: true)));
+        Assert.ThrowsAny<Exception>(() => JournalRecords.Table.Write(
+            new SettingsChanged(Settings with { PreviousSecret = new Secret("x") }, At, IsOtherEndpoint: true)));
     }
 
     [Fact]
@@ -437,7 +506,11 @@ public sealed class JournalRecordTests
             new EventAccepted("event-3", At, "{\"b\":1}"u8.ToArray()),
             new EventRefused(Attempt, null, true, At),
             new EventRefused(Attempt with { EventId = "event-2" }, new Backoff(At, At.AddMinutes(5)), true, At),
-            new AttemptFailed(Attempt with { EventId = "event-3", Outcome = Outcome.Failed }, FailureConsequence.Wait, new Retry(1, new Backoff(At, At.AddMinutes(5))), At),
+            new AttemptFailed(
+                Attempt with { EventId = "event-3", Outcome = Outcome.Failed },
+                FailureConsequence.Wait,
+                new Retry(1, new Backoff(At, At.AddMinutes(5))),
+                At),
         ];
         return WithHashesOfTheFile(history.Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply) with
         {
@@ -458,7 +531,8 @@ public sealed class JournalRecordTests
             Queued = state.Held.Queued.ToImmutableSortedDictionary(e => e.Key, e => e.Value with { Hash = HashOfTheFile(e.Value.Payload), Reason = null }),
             Parked = state.Held.Parked.ToImmutableSortedDictionary(e => e.Key, e => e.Value with { Hash = HashOfTheFile(e.Value.Payload), Reason = null }),
         },
-        Deduplication = DeduplicationWindow.Restore([.. state.Deduplication.ByAge.Select(id => id with { Hash = HashOfTheFile(state.Held.Find(id.EventId)!.Payload) })]),
+        Deduplication = DeduplicationWindow.Restore(
+            [.. state.Deduplication.ByAge.Select(id => id with { Hash = HashOfTheFile(state.Held.Find(id.EventId)!.Payload) })]),
     };
 
     private static PayloadHash HashOfTheFile(ReadOnlyMemory<byte> payload)

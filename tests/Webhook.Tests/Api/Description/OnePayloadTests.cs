@@ -35,11 +35,16 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
             var without = Without(sample, field.Path);
             Assert.Equal(field.Required, Canonical(without) is not { } canonical || LeavesOf(canonical).Contains(field.Path));
             Assert.Equal(field.Required, validator.Validate(without).Count > 0);
-            Assert.Contains($"\n| `{field.Path}` | {field.Type}{(field.Required ? ", required" : "")} | {field.Description} |\n", guide, StringComparison.Ordinal);
+            Assert.Contains(
+                $"\n| `{field.Path}` | {field.Type}{(field.Required ? ", required" : "")} | {field.Description} |\n",
+                guide,
+                StringComparison.Ordinal);
         });
 
         var description = await shared.Node.GetAsync("/openapi/v1.json");
-        Assert.Equal(fields.Select(f => f with { Required = Canonical(Without(sample, f.Path)) is null }), FieldsOf(description.GetProperty("components").GetProperty("schemas").GetProperty("LessonCompleted")));
+        Assert.Equal(
+            fields.Select(f => f with { Required = Canonical(Without(sample, f.Path)) is null }),
+            FieldsOf(description.GetProperty("components").GetProperty("schemas").GetProperty("LessonCompleted")));
         var handedOver = description.GetProperty("paths").GetProperty("/v1/subscriptions/{id}/events");
         foreach (var call in new[] { handedOver, description.GetProperty("webhooks").GetProperty("lessonCompleted") })
         {
@@ -51,7 +56,9 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
 
     /// <summary>The payload as it is sent, or null when it is refused.</summary>
     private static string? Canonical(string payload) =>
-        EventCheck.Check(new RenderedEvent("payload-1", "event-1", Encoding.UTF8.GetBytes(payload))).Canonical is { } found ? Encoding.UTF8.GetString(PostBody.Encode(found.Payload).Span) : null;
+        EventCheck.Check(new RenderedEvent("payload-1", "event-1", Encoding.UTF8.GetBytes(payload))).Canonical is { } found
+            ? Encoding.UTF8.GetString(PostBody.Encode(found.Payload).Span)
+            : null;
 
     private static string Without(string payload, string path)
     {
@@ -72,7 +79,13 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         var required = schema.GetProperty("required").EnumerateArray().Select(name => name.GetString()).ToList();
         return schema.GetProperty("properties").EnumerateObject().SelectMany(property => property.Value.TryGetProperty("properties", out _)
             ? FieldsOf(property.Value, $"{path}{property.Name}.")
-            : [new Field(path + property.Name, TypeOf(property.Value), required.Contains(property.Name), property.Value.GetProperty("description").GetString()!)]);
+            : [
+                new Field(
+                    path + property.Name,
+                    TypeOf(property.Value),
+                    required.Contains(property.Name),
+                    property.Value.GetProperty("description").GetString()!)
+            ]);
     }
 
     /// <summary>The type as the manual names it. Null is ignored, because in requests it only means that a field is missing.</summary>

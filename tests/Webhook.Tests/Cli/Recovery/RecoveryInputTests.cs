@@ -114,10 +114,13 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
     {
         // Older than the other tests' entries, so that their first page stays the same.
         var at = DateTimeOffset.UtcNow.AddDays(-20);
-        var entries = Enumerable.Range(0, 1_001).Select(i => new AuditEntry("test", "pause", "long-log", $"{i}", AuditEntry.Done) { Id = AuditEntry.FirstIdAt(at) + i });
+        var entries = Enumerable.Range(0, 1_001).Select(
+            i => new AuditEntry("test", "pause", "long-log", $"{i}", AuditEntry.Done) { Id = AuditEntry.FirstIdAt(at) + i });
         await shared.Node.Services.GetRequiredService<AuditTable>().WriteAsync([.. entries], default);
 
-        var (_, json, _) = await CommandRunner.RunAsync("audit", "list", "--all", "--subscription", "long-log", "--output", "json", "--url", $"{shared.Node.Http.BaseAddress}");
+        var (_, json, _) = await CommandRunner.RunAsync(
+            "audit", "list", "--all", "--subscription", "long-log", "--output", "json",
+            "--url", $"{shared.Node.Http.BaseAddress}");
 
         Assert.Equal(1_001, RecoveryInput.ParseAuditLog(json).Distinct().Count());
     }

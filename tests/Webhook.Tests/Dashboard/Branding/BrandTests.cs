@@ -90,7 +90,9 @@ public sealed class BrandTests : IDisposable
         }
 
         using var logo = await visitor.GetAsync("/logo");
-        Assert.Equal((HttpStatusCode.OK, "image/svg+xml", Drawing), (logo.StatusCode, logo.Content.Headers.ContentType?.MediaType, await logo.Content.ReadAsStringAsync()));
+        Assert.Equal(
+            (HttpStatusCode.OK, "image/svg+xml", Drawing),
+            (logo.StatusCode, logo.Content.Headers.ContentType?.MediaType, await logo.Content.ReadAsStringAsync()));
         Assert.Contains("sandbox", Assert.Single(logo.Headers.GetValues("Content-Security-Policy")), StringComparison.Ordinal);
     }
 

@@ -12,7 +12,9 @@ public sealed class GuideSettingsTests
     [Fact]
     public void The_guide_shows_the_nodes_settings_and_omits_emails_if_they_are_off()
     {
-        var phrases = GetReplacements(TimeSpan.FromMinutes(10), 2, 2_500, TimeSpan.FromSeconds(90), TimeSpan.FromDays(7), new MailOptions(), "203.0.113.7", "198.51.100.0/28");
+        var phrases = GetReplacements(
+            TimeSpan.FromMinutes(10), 2, 2_500, TimeSpan.FromSeconds(90), TimeSpan.FromDays(7), new MailOptions(), "203.0.113.7",
+            "198.51.100.0/28");
         Assert.All(phrases.Keys, phrase => Assert.Contains(phrase, Manual, StringComparison.Ordinal));
         var guide = GuideSettings.Apply(Manual, phrases);
         Assert.All(phrases.Keys, phrase => Assert.DoesNotContain($" {phrase}", guide, StringComparison.Ordinal));
@@ -29,7 +31,11 @@ public sealed class GuideSettingsTests
     [Fact]
     public void With_default_settings_only_the_disclaimers_are_removed()
     {
-        var guide = GuideSettings.Apply(Manual, GetReplacements(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromSeconds(15), TimeSpan.FromDays(3), new MailOptions { Host = "smtp.example.com" }));
+        var guide = GuideSettings.Apply(
+            Manual,
+            GetReplacements(
+                TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromSeconds(15), TimeSpan.FromDays(3),
+                new MailOptions { Host = "smtp.example.com" }));
         Assert.Equal(
             Manual.Replace("four times", "4 times", StringComparison.Ordinal)
                 .Replace("Ask the platform whether it sends these emails.", "", StringComparison.Ordinal)
@@ -45,6 +51,11 @@ public sealed class GuideSettingsTests
         Assert.DoesNotMatch("quick retr|backoff|counts as a failure", guide);
     }
 
-    private static IReadOnlyDictionary<string, string> GetReplacements(TimeSpan interval, int retries, int queueLimit, TimeSpan timeout, TimeSpan retention, MailOptions mail, params string[] sources) =>
-        GuideSettings.GetReplacements(new DeliveryPolicy(interval, retries, queueLimit, retention, AllowHttp: false), new DeliveryOptions { Timeout = timeout, SourceAddresses = sources }, mail);
+    private static IReadOnlyDictionary<string, string> GetReplacements(
+        TimeSpan interval, int retries, int queueLimit, TimeSpan timeout, TimeSpan retention, MailOptions mail,
+        params string[] sources) =>
+        GuideSettings.GetReplacements(
+            new DeliveryPolicy(interval, retries, queueLimit, retention, AllowHttp: false),
+            new DeliveryOptions { Timeout = timeout, SourceAddresses = sources },
+            mail);
 }

@@ -52,7 +52,14 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             Accepted("event-9", second: 17),
             Delivered("event-9", 16, second: 18),
             // Event 10 was delivered so late that its acceptance record has expired.
-            new EventsDelivered([Delivered("event-10", 1, second: 19).Deliveries[0] with { Late = new LatePayload(At.AddDays(-4), "10"u8.ToArray()) }], At.AddSeconds(19)));
+            new EventsDelivered(
+                [
+                    Delivered("event-10", 1, second: 19).Deliveries[0] with
+                    {
+                        Late = new LatePayload(At.AddDays(-4), "10"u8.ToArray())
+                    }
+                ],
+                At.AddSeconds(19)));
         _journal = new JournalReader(_database);
         _history = new EventHistory(_journal);
     }
@@ -79,7 +86,14 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
         await WriteAsync(
             "b",
             from: 1,
-            new EventsAccepted(null, [Accepted("event-1", second: 0), Accepted("event-2", second: 0), Accepted("event-3", second: 0), Accepted("event-4", second: 0)]),
+            new EventsAccepted(
+                null,
+                [
+                    Accepted("event-1", second: 0),
+                    Accepted("event-2", second: 0),
+                    Accepted("event-3", second: 0),
+                    Accepted("event-4", second: 0)
+                ]),
             Delivered("event-1", 1, second: 1),
             Delivered("event-2", 1, second: 2),
             Delivered("event-3", 1, second: 3),
@@ -98,7 +112,11 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
         Assert.Empty(await ListAsync(Everything with { Until = At.AddSeconds(5) }));
         Assert.Equal(["event-1 +0 +6"], await ListAsync(Everything with { Search = "event-1" }));
 
-        await WriteAsync("b", from: 13, Delivered("event-4", 12, second: 12), new DeliveredEventReplayed("event-1", At.AddSeconds(13), "1"u8.ToArray()) { AcceptedAt = At });
+        await WriteAsync(
+            "b",
+            from: 13,
+            Delivered("event-4", 12, second: 12),
+            new DeliveredEventReplayed("event-1", At.AddSeconds(13), "1"u8.ToArray()) { AcceptedAt = At });
         Assert.Equal(["event-4 +0 +12", "event-3 - +10", "event-2 - +8"], await ListAsync(Everything));
 
         async Task<List<string>> ListAsync(EventFilter filter)
@@ -122,12 +140,15 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     public async Task Search_that_hits_its_limit_reports_how_far_it_got_and_resumes_there()
     {
         var history = new EventHistory(_journal, maxScannedRecords: 1);
-        var page = await history.DeliveredAsync("a", new GenerationStart(1), Everything with { Until = At.AddSeconds(2) }, null, limit: 1, CancellationToken.None);
+        var page = await history.DeliveredAsync(
+            "a", new GenerationStart(1), Everything with { Until = At.AddSeconds(2) }, null, limit: 1, CancellationToken.None);
         Assert.Equal((0, At.AddSeconds(19)), (page.Events.Count, page.SearchedBackTo));
         for (var pages = 1; page.Events.Count == 0; pages++)
         {
             Assert.InRange(pages, 1, 12);
-            page = await history.DeliveredAsync("a", new GenerationStart(1), Everything with { Until = At.AddSeconds(2) }, page.Next, limit: 1, CancellationToken.None);
+            page = await history.DeliveredAsync(
+                "a", new GenerationStart(1), Everything with { Until = At.AddSeconds(2) }, page.Next, limit: 1,
+                CancellationToken.None);
         }
 
         Assert.Equal("event-1", Assert.Single(page.Events).EventId);
@@ -176,7 +197,10 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     public async Task Dropped_event_is_neither_shown_nor_replayed_even_if_it_was_delivered_earlier()
     {
         var dropped = await new FollowUpScan(_journal, "a", new GenerationStart(1)).FindRemovedAsync(1, CancellationToken.None);
-        Assert.Equal([0, 0, 0, 0, 0, 0, 0, 11, 14], Enumerable.Range(1, 9).Select(e => Enumerable.Range(1, 20).Count(record => dropped.Contains($"event-{e}", null, record))));
+        Assert.Equal(
+            [0, 0, 0, 0, 0, 0, 0, 11, 14],
+            Enumerable.Range(1, 9)
+                .Select(e => Enumerable.Range(1, 20).Count(record => dropped.Contains($"event-{e}", null, record))));
         Assert.Empty(await _history.DeliveredByIdAsync("a", new Dictionary<string, long> { ["event-8"] = 1 }, CancellationToken.None).ToListAsync());
         Assert.True((await ReadTrailAsync("event-8", 1)).Payload.IsEmpty);
     }
@@ -206,7 +230,14 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     private static EventAccepted Accepted(string eventId, int second) => new(eventId, At.AddSeconds(second), System.Text.Encoding.UTF8.GetBytes(eventId[^1..]));
 
     private static EventsDelivered Delivered(string eventId, long payloadRecord, int second) =>
-        new([new EventDelivered(new AttemptRecord(eventId, payloadRecord, At.AddSeconds(second), 0, Outcome.Delivered, 200, null, null, false), false)], At.AddSeconds(second));
+        new(
+            [
+                new EventDelivered(
+                    new AttemptRecord(
+                        eventId, payloadRecord, At.AddSeconds(second), 0, Outcome.Delivered, 200, null, null, false),
+                    false)
+            ],
+            At.AddSeconds(second));
 
     private async Task WriteAsync(string subscriptionId, long from, params SubscriptionEvent[] records)
     {

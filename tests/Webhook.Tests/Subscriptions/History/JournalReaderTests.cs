@@ -112,10 +112,13 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
             await node.AddAsync("far", 4);
             Database = node.Database;
             using var connection = Database.Connect();
-            await connection.ExecuteAsync("UPDATE journal SET manifest = CASE sequence_number % 2 WHEN 0 THEN 'even' ELSE 'odd' END WHERE persistence_id = 'subscription-a'");
-            await connection.ExecuteAsync($"UPDATE journal SET created = {Begin.UtcTicks} + sequence_number * {TimeSpan.TicksPerHour} WHERE persistence_id = 'subscription-a'");
+            await connection.ExecuteAsync(
+                "UPDATE journal SET manifest = CASE sequence_number % 2 WHEN 0 THEN 'even' ELSE 'odd' END WHERE persistence_id = 'subscription-a'");
+            await connection.ExecuteAsync(
+                $"UPDATE journal SET created = {Begin.UtcTicks} + sequence_number * {TimeSpan.TicksPerHour} WHERE persistence_id = 'subscription-a'");
             await connection.ExecuteAsync("UPDATE journal SET created = 0 WHERE persistence_id = 'subscription-c'");
-            await connection.ExecuteAsync("UPDATE journal SET sequence_number = CASE sequence_number WHEN 1 THEN 1 WHEN 2 THEN 10000 WHEN 3 THEN 10001 ELSE 45000 END, manifest = 'even' WHERE persistence_id = 'subscription-far'");
+            await connection.ExecuteAsync(
+                "UPDATE journal SET sequence_number = CASE sequence_number WHEN 1 THEN 1 WHEN 2 THEN 10000 WHEN 3 THEN 10001 ELSE 45000 END, manifest = 'even' WHERE persistence_id = 'subscription-far'");
             await connection.ExecuteAsync("UPDATE journal SET deleted = 1 WHERE persistence_id = 'subscription-a' AND sequence_number = 1");
         }
 

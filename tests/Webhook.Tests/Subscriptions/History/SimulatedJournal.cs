@@ -165,7 +165,13 @@ internal sealed class SimulatedJournal : IDisposable
     }
 
     private EventsDelivered DeliveriesOf(IReadOnlyList<QueuedEvent> events) => new(
-        [.. events.Select(e => new EventDelivered(AttemptOf(e, Outcome.Delivered), false) { Late = RetentionRules.CopyFor(State, Attempt.Create(State, e), Now) })], Now);
+        [
+            .. events.Select(e => new EventDelivered(AttemptOf(e, Outcome.Delivered), false)
+            {
+                Late = RetentionRules.CopyFor(State, Attempt.Create(State, e), Now)
+            })
+        ],
+        Now);
 
     private AttemptRecord AttemptOf(QueuedEvent e, Outcome outcome) =>
         new(e.EventId, e.PayloadRecord, Now, 0, outcome, outcome == Outcome.Delivered ? 200 : 422, null, null, false) { Number = e.Number };

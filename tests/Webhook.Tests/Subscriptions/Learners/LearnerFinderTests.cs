@@ -69,14 +69,26 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
         [
             "acme bad-1 parked", "acme bad-2 dropped", "acme corrected delivered", "acme expired delivered", "acme invalid rejected", "down stuck undelivered",
         ];
-        await Eventually.TrueAsync(async () => expected.SequenceEqual(Lines(await FindAsync(new { email = "Ann <ANN@example.com>" }))), "each result is listed", seconds: 60);
+        await Eventually.TrueAsync(
+            async () => expected.SequenceEqual(Lines(await FindAsync(new { email = "Ann <ANN@example.com>" }))),
+            "each result is listed",
+            seconds: 60);
         var found = await FindAsync(new { id = "ann" });
         Assert.Equal(expected, Lines(found));
         var events = found.GetProperty("events").EnumerateArray().ToList();
-        Assert.Equal(events.Select(e => e.GetProperty("at").GetDateTimeOffset()).OrderDescending(), events.Select(e => e.GetProperty("at").GetDateTimeOffset()));
-        foreach (var (eventId, word) in new[] { ("bad-1", "no such course"), ("bad-2", "operator"), ("corrected", "200"), ("expired", "expired"), ("invalid", "lesson.title"), ("stuck", "503") })
+        Assert.Equal(
+            events.Select(e => e.GetProperty("at").GetDateTimeOffset()).OrderDescending(),
+            events.Select(e => e.GetProperty("at").GetDateTimeOffset()));
+        foreach (var (eventId, word) in new[]
         {
-            Assert.Contains(word, events.Single(e => e.GetProperty("event_id").GetString() == eventId).GetProperty("reason").GetString(), StringComparison.Ordinal);
+            ("bad-1", "no such course"), ("bad-2", "operator"), ("corrected", "200"), ("expired", "expired"),
+            ("invalid", "lesson.title"), ("stuck", "503")
+        })
+        {
+            Assert.Contains(
+                word,
+                events.Single(e => e.GetProperty("event_id").GetString() == eventId).GetProperty("reason").GetString(),
+                StringComparison.Ordinal);
         }
 
         Assert.All(
@@ -109,14 +121,19 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
 
         Assert.Equal(3, pages.Subscriptions);
         Assert.NotEmpty(pages.OtherCauses);
-        Assert.Equal(expected.Select(line => line.Split(' ')[1]).Order(StringComparer.Ordinal), pages.Events.Select(e => e.EventId).Distinct().Order(StringComparer.Ordinal));
+        Assert.Equal(
+            expected.Select(line => line.Split(' ')[1]).Order(StringComparer.Ordinal),
+            pages.Events.Select(e => e.EventId).Distinct().Order(StringComparer.Ordinal));
         Assert.All(pages.Events.Where(e => e.EventId != "corrected"), e => Assert.Contains($"{e.Subscription} {e.EventId} {e.State}", expected));
         Assert.DoesNotContain(pages.Events, e => e.State == EventStates.Removed);
 
         string? after = null;
         do
         {
-            after = (await node.OkAsync(HttpMethod.Post, "/v1/erasures", JsonSerializer.Serialize(new { email = "ann@example.com", after }))).GetProperty("next").GetString();
+            after = (await node.OkAsync(
+                HttpMethod.Post,
+                "/v1/erasures",
+                JsonSerializer.Serialize(new { email = "ann@example.com", after }))).GetProperty("next").GetString();
         }
         while (after is not null);
 
@@ -127,13 +144,21 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/gone/pause");
         await SendAsync("gone", "never", learner: "cem");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/gone");
-        Assert.Contains("cancelled", (await FindAsync(new { id = "cem" })).GetProperty("events")[0].GetProperty("reason").GetString(), StringComparison.Ordinal);
+        Assert.Contains(
+            "cancelled",
+            (await FindAsync(new { id = "cem" })).GetProperty("events")[0].GetProperty("reason").GetString(),
+            StringComparison.Ordinal);
         await LaterSweep.RunAsync(node, TimeSpan.FromDays(6));
         Assert.DoesNotContain("gone never delivered", Lines(await FindAsync(new { id = "cem" })));
 
         Task SendAsync(string id, string eventId, string learner = "ann", string? title = "Safety") => node.CallAsync(
             HttpMethod.Post, $"/v1/subscriptions/{id}/events",
-            JsonSerializer.Serialize(new { user = new { id = learner, name = learner, email = $"{learner}@example.com" }, lesson = new { id = "2", title }, completed_at = "2026-01-02T03:04:05Z" }),
+            JsonSerializer.Serialize(new
+            {
+                user = new { id = learner, name = learner, email = $"{learner}@example.com" },
+                lesson = new { id = "2", title },
+                completed_at = "2026-01-02T03:04:05Z"
+            }),
             eventId);
 
         Task UntilAsync(string counter, int count) => node.AwaitAsync("acme", view => view.GetProperty(counter).GetInt32() == count, $"{count} are {counter}");

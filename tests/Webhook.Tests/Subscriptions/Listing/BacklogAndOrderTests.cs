@@ -14,7 +14,12 @@ public sealed class BacklogAndOrderTests : IDisposable
 
     private static readonly SubscriptionListRow[] Rows =
     [
-        Row("down", Phase.Waiting, 40, oldestMinutes: 600) with { FailingSince = Now.AddHours(-10), DueAt = Now.AddMinutes(4), LastDeliveredAt = Now.AddHours(-11) },
+        Row("down", Phase.Waiting, 40, oldestMinutes: 600) with
+        {
+            FailingSince = Now.AddHours(-10),
+            DueAt = Now.AddMinutes(4),
+            LastDeliveredAt = Now.AddHours(-11)
+        },
         Row("fresh", Phase.Idle, 2, oldestMinutes: 1) with { LastDeliveredAt = Now, Host = "a.example" },
         Row("idle", Phase.Idle, 0, oldestMinutes: null) with { Parked = 3 },
         Row("paused", Phase.Paused, 7, oldestMinutes: 900),

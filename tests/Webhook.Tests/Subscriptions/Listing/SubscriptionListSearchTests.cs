@@ -47,7 +47,9 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     {
         await _table.UpsertAsync(
         [
-            Row("well"), Row("new") with { FailingSince = Now.AddMinutes(-1) }, Row("old", phase: "Suspended", undelivered: 1) with { FailingSince = Now.AddDays(-1) },
+            Row("well"),
+            Row("new") with { FailingSince = Now.AddMinutes(-1) },
+            Row("old", phase: "Suspended", undelivered: 1) with { FailingSince = Now.AddDays(-1) },
             Row("paused", phase: "Paused") with { FailingSince = Now.AddDays(-9) },
         ]);
         Assert.Equal(["old", "new"], (await _search.FailingLongestAsync(5)).Select(r => r.Id));
@@ -164,7 +166,8 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         Assert.InRange(run.Done, 0, 99);
     }
 
-    private Task<SubscriptionTotals> CountAsync(DeliveryOptions delivery) => new SubscriptionListCounter(_table, delivery, new FakeTimeProvider(Now)).CountAsync();
+    private Task<SubscriptionTotals> CountAsync(DeliveryOptions delivery) =>
+        new SubscriptionListCounter(_table, delivery, new FakeTimeProvider(Now)).CountAsync();
 
     private static SubscriptionListRow Row(string id, string phase = "Idle", int undelivered = 0, int parked = 0, string host = "example.com") =>
         new(id, host, phase, undelivered, parked, null, 1, 1);

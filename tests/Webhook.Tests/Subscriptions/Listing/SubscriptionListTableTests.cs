@@ -24,7 +24,11 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Rows_round_trip_exactly()
     {
-        var row = Row("A.b-1", 2, 7, "Waiting") with { DueAt = new DateTimeOffset(2026, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(2)), LastError = "The endpoint answered 500." };
+        var row = Row("A.b-1", 2, 7, "Waiting") with
+        {
+            DueAt = new DateTimeOffset(2026, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(2)),
+            LastError = "The endpoint answered 500."
+        };
         var table = new SubscriptionListTable(_database);
         await table.UpsertAsync([row]);
         var read = Assert.Single(await new SubscriptionListSearch(table).PageAsync(new SubscriptionListFilter(), after: null, before: null, 10));
@@ -39,14 +43,20 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
         string[] ids = ["b", "a", "B", "A", "a-1", "a_1", "a.1", "10", "9"];
         await table.UpsertAsync([.. ids.Select(id => Row(id, 1, 1, char.IsLower(id[0]) ? "Idle" : "Paused"))]);
         var listed = new List<string>();
-        while (await new SubscriptionListSearch(table).PageAsync(new SubscriptionListFilter(), after: listed.LastOrDefault(), before: null, 2) is { Count: > 0 } page)
+        while (await new SubscriptionListSearch(table)
+            .PageAsync(new SubscriptionListFilter(), after: listed.LastOrDefault(), before: null, 2) is { Count: > 0 } page)
         {
             listed.AddRange(page.Select(r => r.Id));
         }
 
         Assert.Equal(ids.Order(StringComparer.Ordinal), listed);
-        Assert.Equal(["10", "9", "A", "B"], (await new SubscriptionListSearch(table).PageAsync(new SubscriptionListFilter("Paused"), after: null, before: null, 100)).Select(r => r.Id));
-        Assert.Equal(new Dictionary<string, PhaseCount> { ["Idle"] = new(5, 5, 0), ["Paused"] = new(4, 4, 0) }, (await new SubscriptionListCounter(table, new DeliveryOptions(), TimeProvider.System).CountAsync()).Phases);
+        Assert.Equal(
+            ["10", "9", "A", "B"],
+            (await new SubscriptionListSearch(table)
+                .PageAsync(new SubscriptionListFilter("Paused"), after: null, before: null, 100)).Select(r => r.Id));
+        Assert.Equal(
+            new Dictionary<string, PhaseCount> { ["Idle"] = new(5, 5, 0), ["Paused"] = new(4, 4, 0) },
+            (await new SubscriptionListCounter(table, new DeliveryOptions(), TimeProvider.System).CountAsync()).Phases);
     }
 
     [Fact]
@@ -90,7 +100,8 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
             }
         }));
         await Task.WhenAll(writers);
-        var rows = await new SubscriptionListSearch(new SubscriptionListTable(_database)).PageAsync(new SubscriptionListFilter(), after: null, before: null, 100);
+        var rows = await new SubscriptionListSearch(new SubscriptionListTable(_database))
+            .PageAsync(new SubscriptionListFilter(), after: null, before: null, 100);
         Assert.Equal(20, rows.Count);
         Assert.All(rows, r => Assert.Equal((7, 10L), (r.Generation, r.SequenceNumber)));
     }

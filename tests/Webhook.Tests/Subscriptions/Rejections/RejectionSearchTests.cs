@@ -33,6 +33,12 @@ public sealed class RejectionSearchTests(SharedNode shared) : IClassFixture<Shar
 
         Task SendAsync(string eventId, string id, string name, string title, string completedAt) => node.CallAsync(
             HttpMethod.Post, $"{Path}/events",
-            JsonSerializer.Serialize(new { user = new { id, name, email = $"{id}@example.com" }, lesson = new { id = "1", title }, completed_at = completedAt }), eventId);
+            JsonSerializer.Serialize(new
+            {
+                user = new { id, name, email = $"{id}@example.com" },
+                lesson = new { id = "1", title },
+                completed_at = completedAt
+            }),
+            eventId);
     }
 }

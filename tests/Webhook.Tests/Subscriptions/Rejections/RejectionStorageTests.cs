@@ -56,8 +56,13 @@ public sealed class RejectionStorageTests : IDisposable
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
         var table = TableIn(database);
         var isDown = true;
-        using var directory = new SubscriptionDirectory((_, _) => isDown ? throw new TimeoutException() : Task.FromResult<HashSet<string>>([$"subscription-{Id}"]));
-        using var writer = new RejectionWriter(table, directory, new AcceptingSubscriptions(), TimeProvider.System, NullLogger<RejectionWriter>.Instance) { Buffer = new(maxBytes: 100_000) };
+        using var directory = new SubscriptionDirectory(
+            (_, _) => isDown ? throw new TimeoutException() : Task.FromResult<HashSet<string>>([$"subscription-{Id}"]));
+        using var writer = new RejectionWriter(
+            table, directory, new AcceptingSubscriptions(), TimeProvider.System, NullLogger<RejectionWriter>.Instance)
+        {
+            Buffer = new(maxBytes: 100_000)
+        };
         writer.Add("unknown", Invalid);
         for (var i = 1; i <= 5_000; i++)
         {
@@ -82,7 +87,9 @@ public sealed class RejectionStorageTests : IDisposable
         await table.AddAsync([(Id, Invalid), (Id, Full(60))], default);
         var policy = new DeliveryPolicy(TimeSpan.FromMinutes(5), 3, 10, TimeSpan.FromDays(3), AllowHttp: false);
         var clock = new FakeTimeProvider(Now + policy.Statement + TimeSpan.FromSeconds(30));
-        using var sweep = new ExpirySweep(Sweep.Rejections, table, RejectionTable.GetLifetime(policy), new SweepTable(database, new Sweeps.OpenSweepGate()), clock, NullLogger<ExpirySweep>.Instance);
+        using var sweep = new ExpirySweep(
+            Sweep.Rejections, table, RejectionTable.GetLifetime(policy), new SweepTable(database, new Sweeps.OpenSweepGate()),
+            clock, NullLogger<ExpirySweep>.Instance);
         await sweep.RunOnceAsync(default);
         Assert.Equal([Full(60)], await table.LatestAsync(Id, generation: null, 10, default));
     }
@@ -125,11 +132,15 @@ public sealed class RejectionStorageTests : IDisposable
         await database.ExecuteAsync(
             $"CREATE TABLE {RejectionTable.Name} (subscription {type} NOT NULL, reason varchar(32) NOT NULL, event_id {type} NOT NULL, field varchar(64) NOT NULL, "
                 + "retryable int NOT NULL, generation int NOT NULL, rejected_at bigint NOT NULL, PRIMARY KEY (subscription, reason, event_id))", []);
-        Assert.Contains(await SchemaCheck.FindProblemsAsync(database, [RejectionTable.Definition], default), problem => problem.Contains("email_hash", StringComparison.Ordinal));
+        Assert.Contains(
+            await SchemaCheck.FindProblemsAsync(database, [RejectionTable.Definition], default),
+            problem => problem.Contains("email_hash", StringComparison.Ordinal));
 
         var (table, ann) = (TableIn(database), new LearnerKey("ann@example.com", null));
         await table.AddAsync([(Id, Full(1) with { Learner = ann })], default);
-        await database.ExecuteAsync($"INSERT INTO {RejectionTable.Name} (subscription, reason, event_id, field, retryable, generation, rejected_at) VALUES ('{Id}', 'Invalid', 'old', '', 0, 1, 1)", []);
+        await database.ExecuteAsync(
+            $"INSERT INTO {RejectionTable.Name} (subscription, reason, event_id, field, retryable, generation, rejected_at) VALUES ('{Id}', 'Invalid', 'old', '', 0, 1, 1)",
+            []);
         Assert.Empty(await SchemaCheck.FindProblemsAsync(database, [RejectionTable.Definition, HashKeys.Definition], default));
         Assert.Equal(["customer-1 event-1"], await FindAsync(table, ann));
         Assert.Equal(1, await table.CountUnidentifiedAsync(ann, null, null, null, default));

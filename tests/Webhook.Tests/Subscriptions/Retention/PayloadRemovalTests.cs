@@ -11,7 +11,13 @@ public sealed class PayloadRemovalTests
     private static readonly DateTimeOffset At = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
     private static readonly EventsDelivered Late = new(
-        [new EventDelivered(new AttemptRecord("late", 1, At, 0, Outcome.Delivered, 200, null, null, false), false) { Late = new LatePayload(At, "{}"u8.ToArray()) }], At);
+        [
+            new EventDelivered(new AttemptRecord("late", 1, At, 0, Outcome.Delivered, 200, null, null, false), false)
+            {
+                Late = new LatePayload(At, "{}"u8.ToArray())
+            }
+        ],
+        At);
 
     [Fact]
     public void Shared_record_keeps_only_queued_and_parked_events()
@@ -64,7 +70,8 @@ public sealed class PayloadRemovalTests
     public void Responses_to_an_erased_event_are_removed_from_every_record_type()
     {
         var attempt = new AttemptRecord("a", 1, At, 0, Outcome.Refused, 422, null, "Ann is unknown", false);
-        var delivered = new EventsDelivered([new EventDelivered(attempt, false), new EventDelivered(attempt with { EventId = "b", Excerpt = "Ben" }, false)], At);
+        var delivered = new EventsDelivered(
+            [new EventDelivered(attempt, false), new EventDelivered(attempt with { EventId = "b", Excerpt = "Ben" }, false)], At);
         SubscriptionEvent[] records =
         [
             new EventRefused(attempt, null, false, At), new TransformationFailed(attempt, At), new AttemptFailed(attempt, FailureConsequence.None, null, At),
@@ -73,7 +80,9 @@ public sealed class PayloadRemovalTests
         Assert.All(records, record =>
         {
             var left = PayloadRemoval.Erase(record, e => e.EventId == "a")!;
-            Assert.All(left.Parts.SelectMany(HistoryEntry.In).Select(entry => entry.Attempt).OfType<AttemptRecord>(), a => Assert.Equal(a.EventId == "a" ? null : "Ben", a.Excerpt));
+            Assert.All(
+                left.Parts.SelectMany(HistoryEntry.In).Select(entry => entry.Attempt).OfType<AttemptRecord>(),
+                a => Assert.Equal(a.EventId == "a" ? null : "Ben", a.Excerpt));
             Assert.DoesNotContain(left.Parts.SelectMany(HistoryRecords.PayloadsIn), e => e.EventId == "a");
             Assert.Same(left, PayloadRemoval.Erase(left, e => e.EventId == "a"));
             Assert.Same(record, PayloadRemoval.Erase(record, e => e.EventId == "c"));
@@ -87,7 +96,8 @@ public sealed class PayloadRemovalTests
         SubscriptionEvent[] records =
         [
             Accepted("late") with { Number = 1 }, new EventsAccepted(null, [Accepted("late"), Accepted("b")]), Late,
-            new DeliveredEventReplayed("late", later, "{}"u8.ToArray()) { AcceptedAt = At }, new ParkedEventReplayed("late", later, "{}"u8.ToArray()) { AcceptedAt = At },
+            new DeliveredEventReplayed("late", later, "{}"u8.ToArray()) { AcceptedAt = At },
+            new ParkedEventReplayed("late", later, "{}"u8.ToArray()) { AcceptedAt = At },
             new ParkedEventReplayed("late", At, "{}"u8.ToArray()), new EventDropped("late", At) { Learner = new LearnerHash(1, 2) },
             new EventsSummarized([new EventSummary(1, "late") { AcceptedAt = At, Learner = new LearnerHash(1, 2) }], At),
         ];

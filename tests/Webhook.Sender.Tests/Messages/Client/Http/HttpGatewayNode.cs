@@ -42,7 +42,10 @@ internal sealed class HttpGatewayNode : LoopbackServer, IScriptedNode
         StartAsync(new HttpGatewayNode(answer, port, takesBatch));
 
     private static RenderedEvent Read(JsonElement sent) =>
-        new(sent.GetProperty("subscription").GetString()!, sent.GetProperty("event_id").GetString()!, Encoding.UTF8.GetBytes(sent.GetProperty("payload").GetRawText()))
+        new(
+            sent.GetProperty("subscription").GetString()!,
+            sent.GetProperty("event_id").GetString()!,
+            Encoding.UTF8.GetBytes(sent.GetProperty("payload").GetRawText()))
         {
             TraceParent = sent.TryGetProperty("traceparent", out var parent) ? parent.GetString() : null,
         };

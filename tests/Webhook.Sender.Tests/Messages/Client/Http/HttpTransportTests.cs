@@ -45,7 +45,8 @@ public sealed class HttpTransportTests
             }
 
             (context.Response.StatusCode, context.Response.Headers.Location) = (status, "/v1/events");
-            await context.Response.WriteAsync(response.Replace("ECHO", $"{context.Request.Headers.Authorization} {body.Replace('"', ' ')}", StringComparison.Ordinal));
+            await context.Response.WriteAsync(response.Replace(
+                "ECHO", $"{context.Request.Headers.Authorization} {body.Replace('"', ' ')}", StringComparison.Ordinal));
             return true;
         };
         await using var sender = Connect(node, firstWait: TimeSpan.FromMilliseconds(50));
@@ -57,7 +58,8 @@ public sealed class HttpTransportTests
         Assert.DoesNotMatch($"{HttpGatewayNode.Key}|Sampleson", warning.Message);
 
         await Assert.ThrowsAsync<CheckpointException>(() => sender.ReadCheckpointAsync("lessons", CancellationToken.None));
-        await Assert.ThrowsAsync<CheckpointException>(() => sender.WriteCheckpointAsync("lessons", new Checkpoint(DateTimeOffset.UtcNow, "epoch"), CancellationToken.None));
+        await Assert.ThrowsAsync<CheckpointException>(
+            () => sender.WriteCheckpointAsync("lessons", new Checkpoint(DateTimeOffset.UtcNow, "epoch"), CancellationToken.None));
     }
 
     [Fact]
@@ -97,7 +99,8 @@ public sealed class HttpTransportTests
         var isOpen = false;
         await using var node = await HttpGatewayNode.StartAsync(Accept);
         // Fail at first, so that all events meet in one request.
-        node.Intercept = (context, body) => Respond(context, !Volatile.Read(ref isOpen) ? 503 : body.Contains("blocked", StringComparison.Ordinal) ? 403 : null);
+        node.Intercept = (context, body) => Respond(
+            context, !Volatile.Read(ref isOpen) ? 503 : body.Contains("blocked", StringComparison.Ordinal) ? 403 : null);
         await using var sender = Connect(node, firstWait: TimeSpan.FromMilliseconds(50));
         var blocked = sender.SendAsync(Lessons.Sample("blocked", "event-1"));
         var others = Enumerable.Range(0, 100).Select(i => sender.SendAsync(Lessons.Sample($"customer-{i}", "event-1"))).ToList();
@@ -105,7 +108,9 @@ public sealed class HttpTransportTests
         Assert.All(await Task.WhenAll(others).WaitAsync(WaitTimeout), receipt => Assert.IsType<Accepted>(receipt));
         Assert.False(blocked.IsCompleted);
         await Eventually.TrueAsync(
-            () => _log.Collector.GetSnapshot().Any(line => line.Message.Contains("event-1 of subscription blocked", StringComparison.Ordinal)), "the log names the event");
+            () => _log.Collector.GetSnapshot()
+                .Any(line => line.Message.Contains("event-1 of subscription blocked", StringComparison.Ordinal)),
+            "the log names the event");
     }
 
     [Fact]

@@ -45,7 +45,9 @@ public sealed class RequestQueueTests : IDisposable
                 Take();
             }
 
-            Assert.Equal(added.OrderBy(p => p.Event.SubscriptionId, StringComparer.Ordinal), completed.OrderBy(p => p.Event.SubscriptionId, StringComparer.Ordinal));
+            Assert.Equal(
+                added.OrderBy(p => p.Event.SubscriptionId, StringComparer.Ordinal),
+                completed.OrderBy(p => p.Event.SubscriptionId, StringComparer.Ordinal));
 
             void Take()
             {
@@ -100,5 +102,6 @@ public sealed class RequestQueueTests : IDisposable
 
     private static IEnumerable<string> SubscriptionsOf(RequestQueue.Batch batch) => batch.Events.Select(p => p.Event.SubscriptionId);
 
-    private PendingReceipt Pending(string subscription, string eventId, int bytes = 600) => new(_receipts, new RenderedEvent(subscription, eventId, new byte[bytes]));
+    private PendingReceipt Pending(string subscription, string eventId, int bytes = 600) =>
+        new(_receipts, new RenderedEvent(subscription, eventId, new byte[bytes]));
 }

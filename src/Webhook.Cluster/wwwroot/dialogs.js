@@ -1,5 +1,5 @@
 // Makes the Back button close the topmost dialog instead of leaving the page, as phone users expect. Opening a dialog pushes a
-// copy of the page's history entry.
+// copy of the page's history entry. In a form with a DiscardGuard, the server decides whether Escape and Back close the dialog.
 (() => {
   const dialogs = document.getElementsByClassName('mud-dialog');
   const nameOf = state => `${state?._index} ${location.href}`;
@@ -7,14 +7,26 @@
   let copied = history.state?.dialog ? nameOf(history.state) : null;
   // Push an entry only after user input. Otherwise browsers skip all of the page's entries, and Back leaves the dashboard.
   let hasInteracted = false;
+  let isReturningToDialog = false;
   for (const type of ['pointerdown', 'keydown']) addEventListener(type, event => { hasInteracted ||= event.isTrusted; }, true);
 
   const pressEscape = dialog => dialog.dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape', code: 'Escape', bubbles: true }));
-  // MudBlazor starts listening for keys one round trip after it shows a dialog. Until then, repeat the key press.
+  const isOpenList = element => CSS.supports('selector(:open)') && element.closest('select:open');
+
   addEventListener('keydown', event => {
     const dialog = dialogs[dialogs.length - 1];
-    if (event.key !== 'Escape' || !dialog || dialog.closest('.mud-dialog-container').mudKeyInterceptor) return;
-    setTimeout(() => dialog.isConnected && pressEscape(dialog), 50);
+    if (event.key !== 'Escape' || !dialog) return;
+    const guard = dialog.querySelector('[data-dismiss]');
+    if (event.isComposing || isOpenList(event.target)) {
+      // The key is meant for the input method's candidates, or for the list.
+      event.stopPropagation();
+    } else if (guard) {
+      guard.value = !!dialog.querySelector('.too-long');
+      guard.dispatchEvent(new Event('change', { bubbles: true }));
+    } else if (!dialog.closest('.mud-dialog-container').mudKeyInterceptor) {
+      // MudBlazor starts listening for keys one round trip after it shows a dialog. Until then, repeat the key press.
+      setTimeout(() => dialog.isConnected && pressEscape(dialog), 50);
+    }
   }, true);
 
   new MutationObserver(() => {
@@ -28,11 +40,19 @@
     const isBack = !event.state?.dialog && copied === nameOf(event.state);
     copied = event.state?.dialog ? nameOf(event.state) : null;
     hasInteracted = false;
+    // Hide these popstate events from Blazor, because the URL has not changed.
+    if (isBack || (isReturningToDialog && copied)) event.stopImmediatePropagation();
+    isReturningToDialog = false;
     if (!isBack) return;
-    // Hide the popstate event from Blazor, because the URL has not changed.
-    event.stopImmediatePropagation();
-    if (dialogs.length > 0) pressEscape(dialogs[dialogs.length - 1]);
-    // The dialog was already closed, so skip its leftover history entry.
-    else history.back();
+    if (dialogs.length === 0) {
+      // The dialog was already closed, so skip its leftover history entry.
+      history.back();
+      return;
+    }
+
+    // A guarded form may stay open, and then needs its entry for the next Back. A new entry would be skipped, as above.
+    isReturningToDialog = !!document.querySelector('[data-dismiss]');
+    if (isReturningToDialog) history.forward();
+    pressEscape(dialogs[dialogs.length - 1]);
   });
 })();

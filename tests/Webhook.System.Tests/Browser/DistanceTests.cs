@@ -237,6 +237,11 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
             await TypeAsync("0123456789");
             await (exit == "Cancel" ? Button("Cancel").ClickAsync() : PressAsync(exit));
         });
+        if (exit == "Escape")
+        {
+            await Button("Discard").ClickAsync();
+        }
+
         await Expect(Dialogs).ToHaveCountAsync(0);
 
         // Whatever the closed dialog has sent arrives before the next dialog.

@@ -1,0 +1,134 @@
+using Microsoft.Playwright;
+using Webhook.Messages;
+using static Microsoft.Playwright.Assertions;
+
+namespace Webhook.Tests.Browser;
+
+/// <summary>Escape and Back in forms, over a slow connection.</summary>
+[Collection(nameof(Browsers))]
+public sealed class DiscardGuardTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium), IDisposable
+{
+    private DistantLink Link => field ??= new DistantLink(Cluster.Nodes[0].Setup.Url);
+
+    private ILocator Dialogs => Window.Page.GetByRole(AriaRole.Dialog);
+
+    private ILocator Question => Window.Page.GetByText("Discard your changes?");
+
+    public void Dispose() => Link.Dispose();
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Escape_and_every_Back_ask_before_they_discard_the_last_key()
+    {
+        var url = Endpoint.UrlOf("well");
+        await Customers.CreateAsync("guarded-1", url);
+        await OpenSettingsAsync("guarded-1");
+        await Window.Labelled("Callback URL").PressAsync("End");
+        Link.RoundTrip = TimeSpan.FromMilliseconds(800);
+
+        await Link.StallAsync(async () =>
+        {
+            await PressAsync("2");
+            await PressAsync("Escape");
+            await PressAsync("Escape");
+        });
+        await Expect(Question).ToBeVisibleAsync();
+        await Window.AssertAccessibleAsync();
+        await Window.ShootAsync("discard-question", isWhole: false);
+        await KeepEditingAsync();
+
+        await GoBackAsync();
+        await Expect(Question).ToBeVisibleAsync();
+        await GoBackAsync();
+        await KeepEditingAsync();
+        await Expect(Window.Labelled("Callback URL")).ToHaveValueAsync($"{url}2");
+
+        await GoBackAsync();
+        await Window.LeaveDialogAsync("Discard");
+        Assert.Equal(url, (await Customers.ViewAsync("guarded-1")).GetProperty("callback_url").GetString());
+        Window.AssertQuiet();
+    }
+
+    [Theory]
+    [InlineData("Settings", "Authorization header")]
+    [InlineData("Edit filter", "Minimum score (%)")]
+    [InlineData("Edit transformation …", "Transformation")]
+    [InlineData("New subscription", "ID")]
+    public async Task A_form_asks_only_if_it_has_edits_and_Cancel_never_asks(string button, string label)
+    {
+        var id = $"guarded-2-{label.Length}";
+        await Customers.CreateAsync(id, Endpoint.UrlOf("strict"), events: 3);
+        await Customers.SendAsync(id, "unknown-1", new User("7", "Ann Archer", "ann@example.com"));
+        await Customers.SendAsync(id, "unknown-2", new User("8", "Ben Baker", "ben@example.com"));
+        await Customers.SendAsync(id, "known-4");
+        await Window.SignInAsync(DashboardCluster.Key);
+        await Window.GoAsync(button == "New subscription" ? "/subscriptions" : $"/subscriptions/{id}");
+        await Window.OpenDialogAsync(button);
+        await Window.Page.GoBackAsync();
+        await Expect(Dialogs).ToHaveCountAsync(0);
+
+        await Window.OpenDialogAsync(button);
+        if (button == "Edit filter")
+        {
+            await Window.Labelled("Lessons with a minimum score").CheckAsync();
+        }
+
+        await Window.Labelled(label).FillAsync("7");
+        await PressAsync("Escape");
+        await KeepEditingAsync();
+        await Expect(Window.Labelled(label)).ToHaveValueAsync("7");
+        await Window.LeaveDialogAsync("Cancel");
+        Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task Text_that_is_too_long_to_send_counts_as_an_edit()
+    {
+        await Customers.CreateAsync("guarded-3", Endpoint.UrlOf("well"));
+        await OpenSettingsAsync("guarded-3");
+        await Window.UnfoldAsync("Payload transformation");
+        await Window.Labelled("Transformation").FillAsync(new string('a', 20_000));
+
+        await PressAsync("Escape");
+
+        await Expect(Question).ToBeVisibleAsync();
+    }
+
+    [Fact]
+    public async Task Escape_in_an_open_list_closes_only_the_list()
+    {
+        await Customers.CreateAsync("guarded-4", Endpoint.UrlOf("well"));
+        await OpenSettingsAsync("guarded-4");
+        await Window.UnfoldAsync("Payload transformation");
+        await Window.Labelled("Preview with").ClickAsync();
+        await Expect(Window.Page.Locator("select:open")).ToHaveCountAsync(1);
+
+        await PressAsync("Escape");
+
+        await Expect(Window.Page.Locator("select:open")).ToHaveCountAsync(0);
+        await Window.Labelled("Transformation").FillAsync("{who: user.name}");
+        await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("who");
+    }
+
+    private Task PressAsync(string key) => Window.Page.Keyboard.PressAsync(key);
+
+    private async Task OpenSettingsAsync(string id)
+    {
+        await Window.Page.GotoAsync(Link.Url + await Customers.LinkAsync(id));
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
+    }
+
+    private async Task KeepEditingAsync()
+    {
+        await Window.By(AriaRole.Button, "Keep editing").ClickAsync();
+        await Expect(Question).ToHaveCountAsync(0);
+    }
+
+    private async Task GoBackAsync()
+    {
+        await Window.Page.GoBackAsync();
+        await Eventually.TrueAsync(
+            () => Window.Page.EvaluateAsync<bool>("history.state.dialog === true"), "the dialog has its history entry again");
+    }
+}

@@ -11,14 +11,25 @@ internal static class BrowserTime
     public static async Task<DateTimeOffset?> ParseLocalTimeAsync(
         this IJSRuntime browser, string? local, CancellationToken cancellation)
     {
+        var milliseconds = await CallAsync<long?>(browser, "Date.parse", [local ?? ""], cancellation);
+        return milliseconds >= 0 ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds.Value) : null;
+    }
+
+    /// <summary>Returns the last <paramref name="count"/> days, today included, and then tomorrow.</summary>
+    public static Task<LocalDay[]> ListRecentDaysAsync(
+        this IJSRuntime browser, DateTimeOffset now, int count, CancellationToken cancellation) =>
+        CallAsync<LocalDay[]>(browser, "recentDays", [now.ToUnixTimeMilliseconds(), count], cancellation);
+
+    private static async Task<T> CallAsync<T>(
+        IJSRuntime browser, string function, object[] arguments, CancellationToken cancellation)
+    {
         while (true)
         {
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             timeout.CancelAfter(RetryInterval);
             try
             {
-                var milliseconds = await browser.InvokeAsync<long?>("Date.parse", timeout.Token, local ?? "");
-                return milliseconds >= 0 ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds.Value) : null;
+                return await browser.InvokeAsync<T>(function, timeout.Token, arguments);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
@@ -27,3 +38,6 @@ internal static class BrowserTime
         }
     }
 }
+
+/// <summary>A day in the browser's time zone. <paramref name="Date"/> has the form of a date field's value.</summary>
+internal sealed record LocalDay(DateTimeOffset Start, string Label, string Date);

@@ -137,6 +137,32 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         Window.AssertQuiet();
     }
 
+    /// <summary>At any time, at least one of these zones has another date than UTC.</summary>
+    [Theory]
+    [InlineData("Pacific/Kiritimati", 14)]
+    [InlineData("Pacific/Pago_Pago", -11)]
+    public async Task Recent_dates_are_those_of_the_browsers_time_zone(string zone, int offset)
+    {
+        var id = $"events-dates{offset}";
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"), events: 2);
+        var browser = await Window.Page.Context.NewCDPSessionAsync(Window.Page);
+        await browser.SendAsync("Emulation.setTimezoneOverride", new() { ["timezoneId"] = zone });
+        await OpenAsync(id);
+        string DaysAgo(int days) => FormattableString.Invariant($"{DateTime.UtcNow.AddHours(offset).AddDays(-days):yyyy-MM-dd}");
+
+        foreach (var (preset, first, last, events) in new[] { ("Yesterday", 1, 1, 0), ("Today", 0, 0, 2), ("Last 7 days", 6, 0, 2) })
+        {
+            await Window.Page.Locator(".dropdown summary").ClickAsync();
+            await Window.By(AriaRole.Link, preset).ClickAsync();
+            await Expect(Window.Labelled("Start date")).ToHaveValueAsync(DaysAgo(first));
+            await Expect(Window.Labelled("End date")).ToHaveValueAsync(DaysAgo(last));
+            await Expect(Window.Page.Locator(".presets [aria-current]")).ToHaveTextAsync(preset);
+            await Expect(Rows).ToHaveCountAsync(events);
+        }
+
+        Window.AssertQuiet();
+    }
+
     [Fact]
     public async Task Events_can_be_filtered_by_date_and_an_event_opens_from_its_link()
     {

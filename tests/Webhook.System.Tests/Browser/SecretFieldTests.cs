@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -37,6 +38,26 @@ public sealed class SecretFieldTests(DashboardCluster cluster, Chromium chromium
         await AssertSecretAsync("File password");
         await Window.ShootAsync("secrets", isWhole: false);
         Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task The_field_shows_that_a_value_is_set_until_it_is_removed()
+    {
+        await Customers.CreateAsync("masked-2", Endpoint.UrlOf("well"));
+        using var changed = await Cluster.Nodes[0].Api.PutAsJsonAsync(
+            "/v1/subscriptions/masked-2", new { authorization = "Bearer 7f3k" });
+        changed.EnsureSuccessStatusCode();
+        await Window.SignInAsync(DashboardCluster.Key);
+        await Window.GoAsync("/subscriptions/masked-2");
+        await Window.OpenDialogAsync("Settings");
+        var marked = Window.Page.GetByPlaceholder("value is set");
+
+        await Expect(marked).ToHaveAccessibleNameAsync("Authorization header");
+        await Expect(marked).ToBeEmptyAsync();
+        await Window.AssertNoLoginAsync();
+
+        await Window.By(AriaRole.Button, "Remove Authorization").ClickAsync();
+        await Expect(marked).ToHaveCountAsync(0);
     }
 
     private async Task AssertSecretAsync(string label)

@@ -31,8 +31,8 @@ public sealed partial class RejectionLog(Action<string, RejectedEvent> store, Ti
     /// <summary>The latest unknown subscription ids, oldest first.</summary>
     private readonly List<(string Id, DateTimeOffset At)> _unknown = [];
 
-    /// <summary>Warnings for the dashboard's overview.</summary>
-    public IReadOnlyList<string> Warnings
+    /// <summary>A warning for the dashboard's overview; null if there is none.</summary>
+    public string? Warning
     {
         get
         {
@@ -41,8 +41,8 @@ public sealed partial class RejectionLog(Action<string, RejectedEvent> store, Ti
             {
                 var ids = string.Join(", ", _unknown.Where(u => u.At > since).Select(u => u.Id).Order(StringComparer.Ordinal));
                 return ids.Length == 0
-                    ? []
-                    : [$"Events for unknown subscriptions were rejected in the last hour: {ids}. Check the ids in the sender."];
+                    ? null
+                    : $"Events for unknown subscriptions were rejected in the last hour: {ids}. Check the ids in the sender.";
             }
         }
     }

@@ -28,6 +28,15 @@ public sealed class AlertsTests
         Assert.False(Alerts.AreNodesHealthy(Overview() with { Table = null }));
     }
 
+    [Fact]
+    public void A_senders_mistake_raises_an_alert_but_leaves_the_nodes_healthy()
+    {
+        var overview = Overview(Normal, Healthy with { SenderWarning = "Check the ids." }, Member(Second));
+
+        Assert.Equal(new Alert(Severity.Warning, "Check the ids."), Assert.Single(In(overview)));
+        Assert.True(Alerts.AreNodesHealthy(overview));
+    }
+
     [Theory]
     [InlineData("Joining", "member: The node is Joining.")]
     [InlineData("Up", HealthGauges.Starting)]

@@ -41,7 +41,7 @@ public sealed class RejectionLogTests : IDisposable
         Assert.Matches(line, Assert.Single(_lines));
         Assert.DoesNotContain(
             "ann@",
-            string.Join(' ', [.. _lines, .. _log.Warnings, .. _stored.Select(rejected => rejected.ToString())]),
+            string.Join(' ', [.. _lines, _log.Warning, .. _stored.Select(rejected => rejected.ToString())]),
             StringComparison.Ordinal);
     }
 
@@ -100,9 +100,9 @@ public sealed class RejectionLogTests : IDisposable
             _log.Record(new Rejected(id, "event-1", RejectReason.NoSubscription, null, SubscriptionRules.NoSubscription));
         }
 
-        Assert.Contains(": a2, a3, a4, a5, a6.", Assert.Single(_log.Warnings), StringComparison.Ordinal);
+        Assert.Contains(": a2, a3, a4, a5, a6.", _log.Warning, StringComparison.Ordinal);
         Assert.Empty(_stored);
         _clock.Advance(TimeSpan.FromHours(1));
-        Assert.Empty(_log.Warnings);
+        Assert.Null(_log.Warning);
     }
 }

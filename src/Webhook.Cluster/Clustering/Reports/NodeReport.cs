@@ -45,6 +45,9 @@ public sealed record NodeReport(
     /// <summary>Problems that need attention soon, such as an expiring certificate; null if there are none.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
+    /// <summary>A problem that senders cause, not the node; null if there is none.</summary>
+    public string? SenderWarning { get; init; }
+
     /// <summary>The time from which the database may have lost records; null if the node has found no recent loss.</summary>
     public DateTimeOffset? RecordsLostSince { get; init; }
 

@@ -40,7 +40,8 @@ internal sealed class NodeState(
             health.Faults)
         {
             Rejected = counts(NodeActivity.Rejected),
-            Warnings = certificates.Warnings.Concat(rejections.Warnings).ToList() is { Count: > 0 } warnings ? warnings : null,
+            Warnings = certificates.Warnings is { Count: > 0 } warnings ? warnings : null,
+            SenderWarning = rejections.Warning,
             RecordsLostSince = losses.Since,
             LossFoundAgo = losses.FoundAgo?.TotalSeconds,
             HeartbeatsCommittedFor = tracker.CommittedFor.TotalSeconds,

@@ -27,7 +27,7 @@ internal static class Alerts
 
     public static IReadOnlyList<Alert> From(OverviewData overview) =>
     [
-        .. ForNodes(overview).Concat(ForOutboxes(overview)).Concat(ForSubscriptions(overview))
+        .. ForNodes(overview).Concat(ForSenders(overview)).Concat(ForSubscriptions(overview))
             .OrderByDescending(t => t.Severity),
     ];
 
@@ -35,8 +35,13 @@ internal static class Alerts
     public static bool AreNodesHealthy(OverviewData overview) =>
         !ForNodes(overview).Any() && (overview.Table is not null || overview.IsCounting);
 
-    private static IEnumerable<Alert> ForOutboxes(OverviewData overview)
+    private static IEnumerable<Alert> ForSenders(OverviewData overview)
     {
+        foreach (var warning in overview.Reports.Values.Select(report => report?.SenderWarning).OfType<string>().Distinct())
+        {
+            yield return new Alert(Severity.Warning, warning);
+        }
+
         var silent = overview.Outboxes.Where(o => o.Silent).Select(o => new SilentOutbox(o.Id, o.UpdatedAt)).ToList();
         if (silent.Count > 0)
         {

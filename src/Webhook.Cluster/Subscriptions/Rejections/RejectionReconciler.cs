@@ -25,12 +25,34 @@ public sealed partial class RejectionReconciler(
     /// <summary>How long 0.7.0 warns of a rejection.</summary>
     private static readonly TimeSpan FormerLifetime = TimeSpan.FromDays(3);
 
-    /// <summary>Until it has run, an upgraded database's open warnings are missing.</summary>
+    private static readonly TimeSpan MaxStartupDelay = TimeSpan.FromSeconds(10);
+
+    private readonly TaskCompletionSource _firstAttempt = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     protected override TimeSpan FirstDelay => TimeSpan.Zero;
 
     protected override TimeSpan DelayAfterFailure => TimeSpan.FromSeconds(10);
 
+    /// <summary>Waits for the first attempt, because until then an upgraded database's open warnings are missing.</summary>
+    public override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        await base.StartAsync(cancellationToken);
+        await Task.WhenAny(_firstAttempt.Task, Task.Delay(MaxStartupDelay, Clock, cancellationToken));
+    }
+
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await ReconcileAsync(cancellationToken);
+        }
+        finally
+        {
+            _firstAttempt.TrySetResult();
+        }
+    }
+
+    private async Task ReconcileAsync(CancellationToken cancellationToken)
     {
         await table.Ledger.EnsureAsync(cancellationToken);
         var since = (Clock.GetUtcNow() - FormerLifetime).UtcTicks;

@@ -203,8 +203,8 @@ public sealed class UnresolvedRejectionsTests : IDisposable
 
         await reconciler.StartAsync(default);
 
-        await Eventually.TrueAsync(() => reconciler.ExecuteTask!.IsCompletedSuccessfully, "the reconciler has ended");
         Assert.Equal((3, 0), await CountAsync());
+        await Eventually.TrueAsync(() => reconciler.ExecuteTask!.IsCompletedSuccessfully, "the reconciler has ended");
     }
 
     private static RejectedEvent Event(int number) => Invalid with { EventId = $"event-{number}", At = Now.AddSeconds(number) };

@@ -18,7 +18,8 @@ FNR == 1 { in_failure = 0 }
   printf "%7.1f s  %s\n", seconds(substr($0, RSTART + 1, RLENGTH - 2)), substr($0, 10, RSTART - 11) | sorted
   in_failure = $1 == "Failed"
 }
-/^(  Skipped |\[xUnit\.net |Test Run |Total tests: )/ { in_failure = 0 }
+/^The test running when the crash occurred/ { in_failure = 1 }
+/^(  Skipped |\[xUnit\.net |Test Run |Total tests: |This test may, or may not)/ { in_failure = 0 }
 in_failure { print }
 
 /^ +Passed: [0-9]+$/ { passed += $2 }
@@ -40,7 +41,7 @@ END {
   skipped -= left_out
   if (skipped > 0) print skipped " tests were skipped, which counts as a failure"
   if (status != 0 && failed == 0) {
-    print "The run failed without a failing test: an argument is wrong, fixture cleanup failed, or a test process exited early."
+    print "The run failed without a failing test: an argument is wrong, fixture cleanup failed, or a test process hung or exited."
     print "See the logs in artifacts/tests."
     failed = 1
   }

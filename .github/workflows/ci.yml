@@ -81,7 +81,7 @@ jobs:
         with:
           global-json-file: global.json
       - id: tests
-        run: dotnet test
+        run: dotnet test --blame-hang-timeout 15m --blame-hang-dump-type none
         continue-on-error: true
         timeout-minutes: 30
       - id: demo

@@ -91,10 +91,14 @@ public abstract class SenderLifetimeTests(SenderTransport transport)
         // With short waits, a slow first connection would be logged as an outage.
         options.FirstWait = options.LongestWait = WaitTimeout / 2;
         await using var sender = LessonEventSender.Connect(options, log);
-        for (var i = 0; log.Written.IsEmpty; i++)
-        {
-            Assert.IsType<Accepted>(await sender.SendAsync(Lessons.Sample(Id, $"event-{i}")).WaitAsync(WaitTimeout));
-        }
+        var sent = 0;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                Assert.IsType<Accepted>(await sender.SendAsync(Lessons.Sample(Id, $"event-{sent++}")).WaitAsync(WaitTimeout));
+                return !log.Written.IsEmpty;
+            },
+            "the entry is logged");
 
         Assert.Equal(["Connected to the cluster"], log.Written);
     }

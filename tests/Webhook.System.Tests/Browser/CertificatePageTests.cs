@@ -43,7 +43,8 @@ public sealed class CertificatePageTests(DashboardCluster cluster, Chromium chro
         await Window.Labelled("Callback URL").FillAsync($"https://localhost:{endpoint.Url.Port}/");
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Expect(Window.Labelled("Callback URL")).ToHaveAttributeAsync("aria-invalid", "true");
-        await Window.SaysAsync("Stored credentials are not sent to a new host");
+        await Expect(Window.Page.Locator(".mud-input-control:has([aria-invalid=true])"))
+            .ToContainTextAsync("Stored credentials are not sent to a new host");
         await Window.By(AriaRole.Button, "Remove client certificate").ClickAsync();
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Customers.UntilAsync("certified-1", view => !view.TryGetProperty("client_certificate", out _), "the certificate is removed");

@@ -67,7 +67,7 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
         Assert.Equal(theirs, (await Customers.ViewAsync(id)).GetProperty("transformation").GetString());
         await Window.ShootAsync("transformation-conflict", isWhole: false);
         await Window.By(AriaRole.Button, "Save anyway").ClickAsync();
-        await Window.SaysAsync("Replay parked");
+        await Window.SaysAsync("Transformation saved");
         await Expect(Window.By(AriaRole.Button, "Save anyway")).ToHaveCountAsync(0);
         Assert.Equal(mine, (await Customers.ViewAsync(id)).GetProperty("transformation").GetString());
         Window.AssertQuiet();

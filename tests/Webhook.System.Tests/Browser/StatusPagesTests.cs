@@ -37,7 +37,7 @@ public sealed class StatusPagesTests(DashboardCluster cluster, Chromium chromium
         await Window.Page.GotoAsync(await Customers.LinkAsync("rejected-1"));
         await Window.By(AriaRole.Button, "Open portal").ClickAsync();
         await Window.OpenTabAsync("Rejections");
-        await Window.SaysAsync("Idempotency-Key");
+        await Expect(Window.Page.Locator(".tab-panel")).ToContainTextAsync("Idempotency-Key");
         await Expect(Window.Page.Locator("section.status.tone-bad h2")).ToContainTextAsync("rejected");
         await Window.AssertAccessibleAsync();
         Window.AssertQuiet();

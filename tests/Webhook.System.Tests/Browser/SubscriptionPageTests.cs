@@ -43,7 +43,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Expect(Window.By(AriaRole.Table, "Recent outages")).ToContainTextAsync("Ongoing");
 
         await Window.OpenDialogAsync("Send test");
-        await Window.SaysAsync("Test failed");
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Test failed");
         await Window.LeaveDialogAsync("Close");
         await ChangeUrlAsync(Endpoint.UrlOf("well"));
         await Customers.WaitForPhaseAsync(Window, "page-1", "Idle");

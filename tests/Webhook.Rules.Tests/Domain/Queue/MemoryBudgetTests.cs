@@ -121,6 +121,23 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public void An_unload_is_declined_if_a_write_has_started_since_the_request()
+    {
+        var paused = Active();
+        paused.Pause();
+        Fill(paused, upTo: 0.4);
+        paused.HoldsRecords = true;
+
+        // The budget's request is handled after the next command.
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, Limit / 4);
+        paused.Do(new PutSubscription(TestSubscription.Id, SettingsChange.None with { MaxInFlight = new(true, 2) }, false));
+        Assert.False(paused.Unloading.IsUnloaded);
+
+        paused.Confirm();
+        Assert.True(paused.Unloading.IsUnloaded);
+    }
+
+    [Fact]
     public void Unloaded_large_backlogs_leave_the_last_quarter_of_the_budget_to_other_recoveries()
     {
         var memory = new MemoryBudget(100 * Mebibyte);

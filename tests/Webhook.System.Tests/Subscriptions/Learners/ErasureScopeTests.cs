@@ -174,7 +174,7 @@ public sealed class ErasureScopeTests(OwnNode own) : IClassFixture<OwnNode>
     }
 
     [Fact]
-    public async Task A_corrupt_record_is_reported_and_all_other_records_are_erased()
+    public async Task A_corrupt_record_is_reported_by_the_API_and_the_CLI_and_all_other_records_are_erased()
     {
         await QueueAsync("corrupt-1", "dropped", "dropped");
         await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/corrupt-1/events/dropped");
@@ -189,6 +189,9 @@ public sealed class ErasureScopeTests(OwnNode own) : IClassFixture<OwnNode>
         Assert.Equal(JsonValueKind.Null, erasure.GetProperty("next").ValueKind);
         Assert.Equal(2, Events(erasure).Count);
         Assert.Equal((0, 0), (await CountRecordsAsync("corrupt-1", "dee@"), await CountRecordsAsync("corrupt-2", "dee@")));
+
+        var command = await CommandRunner.RunAsync("learner", "erase", "--id", "dee", "--url", $"{_node.Http.BaseAddress}");
+        Assert.Matches("may be incomplete.*corrupt-1", command.Output);
     }
 
     [Fact]

@@ -216,7 +216,7 @@ internal sealed class SubscriptionListReporter(
 /// memory.
 /// </param>
 /// <param name="Generation">The subscription's generation.</param>
-/// <param name="SequenceNumber">
+/// <param name="Record">
 /// The record number that the entry reflects. An older entry never replaces a newer entry.
 /// </param>
 public sealed record SubscriptionListRow(
@@ -227,7 +227,7 @@ public sealed record SubscriptionListRow(
     int Parked,
     DateTimeOffset? DueAt,
     int Generation,
-    long SequenceNumber)
+    [property: JsonPropertyName("sequence_number")] long Record)
 {
     /// <summary>
     /// The kind of the worst problem. Without problems, <c>healthy</c>, <c>paused</c>, <c>cancelled</c>, or <c>unknown</c> until

@@ -43,7 +43,7 @@ public sealed class Lineage
     {
         for (var i = _writers.Length - 1; i >= 0; i--)
         {
-            if (_writers[i].First <= record.Sequence)
+            if (_writers[i].First <= record.Record)
             {
                 return _writers[i].Id == record.Writer;
             }
@@ -55,7 +55,7 @@ public sealed class Lineage
 }
 
 /// <summary>The identity of a record in the database.</summary>
-/// <param name="Sequence">The record number.</param>
+/// <param name="Record">The record number.</param>
 /// <param name="Writer">The incarnation that wrote the record.</param>
 /// <param name="Created">When the record was written, in UTC ticks.</param>
-public readonly record struct StoredRecord(long Sequence, string? Writer, long Created);
+public readonly record struct StoredRecord(long Record, string? Writer, long Created);

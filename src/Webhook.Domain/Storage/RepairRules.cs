@@ -21,7 +21,7 @@ internal static class RepairRules
     /// </param>
     public static RepairDecision Decide(long sequence, Lineage lineage, StoredJournal stored, long? otherOwnerAt)
     {
-        var shared = stored.Closest?.Sequence ?? 0;
+        var shared = stored.Closest?.Record ?? 0;
         var isOwnHistory = stored.Closest is not { } closest || lineage.Contains(closest);
         var hasState = isOwnHistory && shared == sequence;
         var hasOnlyOwnRecords = isOwnHistory && stored.LastRecord == shared && stored.LastSnapshot <= sequence;

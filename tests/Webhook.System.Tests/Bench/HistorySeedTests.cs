@@ -35,7 +35,7 @@ public sealed class HistorySeedTests
     {
         var (shape, now) = (HistoryShape.Grown(events: 2_000_000, subscriptions: 5_000), DateTimeOffset.UtcNow);
         var customer = new SeededCustomer(0, shape, Settings, now);
-        Assert.InRange(customer.ListRow.SequenceNumber, 10_000_000, 12_000_000);
+        Assert.InRange(customer.ListRow.Record, 10_000_000, 12_000_000);
         Assert.Equal(now - shape.PayloadPeriod - TimeSpan.FromDays(84), customer.Records().First().Record.At);
     }
 

@@ -275,9 +275,9 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
         var start = await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetGenerationStart(id), default);
         var ranges = FollowUpScan.GetRanges(start.Value!, new RecordRange(1, long.MaxValue));
         var missed = await journal.ReadAsync(new(id, 1, long.MaxValue))
-            .Where(row => !ranges.Exists(range => range.First <= row.SequenceNumber && row.SequenceNumber <= range.Last))
+            .Where(row => !ranges.Exists(range => range.First <= row.Record && row.Record <= range.Last))
             .Where(row => row.Manifest != JournalRecords.Deleted && HistoryRecords.ReadParts(row).Any(IsFollowUp))
-            .Select(row => $"{id}: record {row.SequenceNumber}, {row.Manifest}")
+            .Select(row => $"{id}: record {row.Record}, {row.Manifest}")
             .ToListAsync();
         Assert.Empty(missed);
 

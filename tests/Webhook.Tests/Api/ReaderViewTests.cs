@@ -17,7 +17,7 @@ public sealed class ReaderViewTests
         "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
     [InlineData(
         typeof(SubscriptionListRow),
-        "DueAt Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Problems Rejected SequenceNumber Status Undelivered")]
+        "DueAt Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Problems Record Rejected Status Undelivered")]
     [InlineData(typeof(SubscriptionProblem), "Count IsSevere Kind Message Since")]
     [InlineData(typeof(FilterResults), "ChangedAt FailingSince HasPassed LeftOut LeftOutSince MissedSince")]
     [InlineData(typeof(PastOutage), "EndedAt Error StartedAt Suspended")]

@@ -38,7 +38,7 @@ internal sealed class AcceptanceScan(
             return null;
         }
 
-        var (lowest, highest) = await journal.GetBoundsAsync(id, start.Sequence, cancellation);
+        var (lowest, highest) = await journal.GetBoundsAsync(id, start.Record, cancellation);
         var last = await journal.FindLastBeforeAsync(id, new(lowest, highest), until + AcceptanceMargin, cancellation);
         var followUps = await new FollowUpScan(journal, id, start).GetRangesAsync(last + 1, cancellation);
         return new AcceptanceScan(journal, until, last, followUps);
@@ -52,7 +52,7 @@ internal sealed class AcceptanceScan(
     public bool MayInclude(JournalRow row)
     {
         ReadOnlySpan<byte> rest = row.Message;
-        if (row.Manifest != JournalRecords.EventsDelivered || MayHaveQueued(row.SequenceNumber))
+        if (row.Manifest != JournalRecords.EventsDelivered || MayHaveQueued(row.Record))
         {
             return true;
         }

@@ -45,14 +45,14 @@ internal sealed class EarlierOutcomeScan(JournalReader journal, string id, long 
         var query = new JournalQuery(id, await FindStartAsync(oldest, cancellation), long.MaxValue, JournalRecords.WithSummaries);
         await foreach (var row in journal.ReadAsync(query with { Paging = Paging.BySize }, cancellation))
         {
-            foreach (var (number, _) in open.Where(e => e.Value < row.SequenceNumber).ToList())
+            foreach (var (number, _) in open.Where(e => e.Value < row.Record).ToList())
             {
                 open.Remove(number);
             }
 
             foreach (var entry in RecordSummaries.From(row, withLearners: false).Events)
             {
-                Add(entry, row.SequenceNumber);
+                Add(entry, row.Record);
             }
 
             _bytes += row.Message.Length;
@@ -88,7 +88,7 @@ internal sealed class EarlierOutcomeScan(JournalReader journal, string id, long 
         var query = new JournalQuery(id, creationRecord, before, DeliveriesAndSummaries) { Descending = true };
         var previous = await journal.FirstAsync(query, cancellation);
         return previous is not null && JournalRecords.Summaries.Contains(previous.Manifest)
-            ? previous.SequenceNumber
+            ? previous.Record
             : Math.Max(before, creationRecord);
     }
 }

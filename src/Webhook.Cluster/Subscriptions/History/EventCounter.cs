@@ -26,7 +26,7 @@ public sealed class EventCounter(JournalReader journal, SubscriptionClient clien
         }
 
         var horizon = clock.GetUtcNow() - (policy.Statement > policy.Retention ? policy.Statement : policy.Retention);
-        var (first, last) = await journal.GetBoundsAsync(id, start.Value.Sequence, cancellation);
+        var (first, last) = await journal.GetBoundsAsync(id, start.Value.Record, cancellation);
         var counts = new List<PeriodCount>();
         var position = first - 1;
         (DateTimeOffset At, long Number)? previous = null;

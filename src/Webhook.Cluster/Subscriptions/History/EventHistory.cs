@@ -98,7 +98,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         string subscriptionId, GenerationStart generation, ReplayRange range, DateTimeOffset writtenBefore,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (start, since, until) = (generation.Sequence, range.Since, range.Until);
+        var (start, since, until) = (generation.Record, range.Since, range.Until);
         // A summary has the time of its first record.
         var earliest = since.ToUniversalTime().AddTicks(-Math.Min(since.UtcTicks, DeliveryPolicy.MaxSummarySpan.Ticks));
         var query = new JournalQuery(
@@ -122,7 +122,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 }
                 else if (range.Includes(e.AcceptedAt))
                 {
-                    replayed ??= await _replays.SinceAsync(subscriptionId, row.SequenceNumber, generation, cancellation);
+                    replayed ??= await _replays.SinceAsync(subscriptionId, row.Record, generation, cancellation);
                     if (replayed.Find(e.EventId, e.Number) == 0)
                     {
                         filtered[e.Number] = e;
@@ -147,7 +147,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         string subscriptionId, long start, DateTimeOffset since, CancellationToken cancellation) =>
         await journal.FirstAsync(new(subscriptionId, start, long.MaxValue), cancellation) is { } oldest
         && oldest.Manifest != JournalRecords.Deleted
-        && (oldest.SequenceNumber == start || (ReadParts(oldest) is [EventsSummarized summary] && summary.At <= since));
+        && (oldest.Record == start || (ReadParts(oldest) is [EventsSummarized summary] && summary.At <= since));
 
     /// <summary>
     /// Returns the given events with their payloads, in delivery order. Events that are no longer in the journal are omitted.
@@ -188,7 +188,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     /// <summary>Runs an <see cref="EarlierOutcomeScan"/>.</summary>
     internal Task<Dictionary<long, EventSummary>> FindEarlierOutcomesAsync(
         string subscriptionId, GenerationStart start, IEnumerable<Queueing> events, CancellationToken cancellation) =>
-        new EarlierOutcomeScan(journal, subscriptionId, start.Sequence).FindAsync(events, cancellation);
+        new EarlierOutcomeScan(journal, subscriptionId, start.Record).FindAsync(events, cancellation);
 
     /// <summary>Returns the events that were dropped or erased since record <paramref name="from"/>.</summary>
     internal Task<RemovedEvents> FindRemovedAsync(
@@ -246,8 +246,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var first = since is { } time
-            ? await journal.FindFirstSinceAsync(subscriptionId, start.Sequence, time, cancellation)
-            : start.Sequence;
+            ? await journal.FindFirstSinceAsync(subscriptionId, start.Record, time, cancellation)
+            : start.Record;
         // A drop hides all earlier acceptances and replays of the event, even if their POST completed after the drop.
         var dropped = await FindRemovedAsync(subscriptionId, start, first, cancellation);
         // Cache the last acceptance record, because events accepted together are usually delivered consecutively.
@@ -262,7 +262,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             }
 
             foreach (var delivery in parts.OfType<EventsDelivered>().SelectMany(d => d.Deliveries)
-                    .Where(d => matches(row.SequenceNumber, d.Attempt)))
+                    .Where(d => matches(row.Record, d.Attempt)))
             {
                 var at = delivery.Attempt.PayloadRecord;
                 var late = GetLateCopy(delivery);
@@ -276,14 +276,14 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                     ?? new EventAccepted(delivery.Attempt.EventId, default, default);
                 if (!dropped.Contains(found.EventId, found.At, at))
                 {
-                    yield return (row.SequenceNumber, found with { Number = delivery.Attempt.Number });
+                    yield return (row.Record, found with { Number = delivery.Attempt.Number });
                 }
             }
 
             foreach (var e in FilteredIn(parts).Where(matchesFiltered)
-                .Where(e => !dropped.Contains(e.EventId, e.At, row.SequenceNumber)))
+                .Where(e => !dropped.Contains(e.EventId, e.At, row.Record)))
             {
-                yield return (row.SequenceNumber, e);
+                yield return (row.Record, e);
             }
         }
     }
@@ -295,12 +295,12 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         var startedAt = Stopwatch.GetTimestamp();
         if (filter is { Until: { } until, By: EventTime.Delivered })
         {
-            to = Math.Min(to, await journal.FindLastUntilAsync(subscriptionId, start.Sequence, until, cancellation));
+            to = Math.Min(to, await journal.FindLastUntilAsync(subscriptionId, start.Record, until, cancellation));
         }
 
         // Records that do not match tend to come in runs (after a large replay, for example), so later pages are full size.
         var paging = new Paging(filter.Search is null ? Math.Min(limit, PageSize) : PageSize, PageSize);
-        var query = new JournalQuery(subscriptionId, start.Sequence, to, Outcomes) { Descending = true, Paging = paging };
+        var query = new JournalQuery(subscriptionId, start.Record, to, Outcomes) { Descending = true, Paging = paging };
         var byAcceptance = await AcceptanceScan.CreateAsync(journal, subscriptionId, start, filter, cancellation);
         var parts = byAcceptance is null ? [query] : await byAcceptance.NarrowAsync(query, cancellation);
         var read = 0;
@@ -317,7 +317,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
             if (matches.Count > 0)
             {
-                var replayed = await _replays.SinceAsync(subscriptionId, page[^1].SequenceNumber, start, cancellation);
+                var replayed = await _replays.SinceAsync(subscriptionId, page[^1].Record, start, cancellation);
                 var current = matches.Where(e => replayed.Find(e.View.EventId, e.View.Number) < e.View.Place);
                 foreach (var record in current.GroupBy(e => e.View.Place))
                 {
@@ -338,7 +338,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             read += page.Count;
             if (isFull && (read >= maxScannedRecords || Stopwatch.GetElapsedTime(startedAt) > SearchTimeout))
             {
-                return new EventList(await AddDelaysAsync(), page[^1].SequenceNumber) { SearchedBackTo = recordedAt };
+                return new EventList(await AddDelaysAsync(), page[^1].Record) { SearchedBackTo = recordedAt };
             }
         }
 
@@ -362,7 +362,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                where filter.Includes(EventFields.ReadCompletedAt(e.Payload), e.At, deliveredAt: null)
                let fields = EventFields.FromPayload(e.Payload)
                where search.Matches(e.EventId, e.Number, fields)
-               select new EventView(e.EventId, EventFilter.Filtered, e.At, null, e.Payload.Length, 0, null, row.SequenceNumber)
+               select new EventView(e.EventId, EventFilter.Filtered, e.At, null, e.Payload.Length, 0, null, row.Record)
                {
                    Learner = fields.Learner?.ForList(),
                    Lesson = fields.Lesson?.ForList(),
@@ -376,7 +376,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         CancellationToken cancellation)
     {
         var deliveries = page.Where(row => byAcceptance is null || byAcceptance.MayInclude(row))
-            .SelectMany(row => ReadDeliveries(row).Reverse().Select(d => (row.SequenceNumber, Delivery: d)))
+            .SelectMany(row => ReadDeliveries(row).Reverse().Select(d => (row.Record, Delivery: d)))
             .Where(d => filter.MayIncludeDelivery(d.Delivery.Attempt.EndedAt))
             .Where(d => byAcceptance is null || byAcceptance.MayInclude(d.Delivery))
             .ToList();
@@ -432,7 +432,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
         // Check the current page first, because it contains most acceptance records.
         Take(page);
-        foreach (var numbers in wanted.Select(w => w.PayloadRecord).Distinct().Except(page.Select(row => row.SequenceNumber))
+        foreach (var numbers in wanted.Select(w => w.PayloadRecord).Distinct().Except(page.Select(row => row.Record))
                 .Chunk(PageSize)
                 .ToList())
         {
@@ -444,12 +444,12 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         void Take(IReadOnlyList<JournalRow> rows)
         {
             var events = wanted.ToLookup(w => w.PayloadRecord, w => w.EventId);
-            foreach (var row in rows.Where(r => events.Contains(r.SequenceNumber)))
+            foreach (var row in rows.Where(r => events.Contains(r.Record)))
             {
                 var parts = ReadParts(row);
-                foreach (var eventId in events[row.SequenceNumber])
+                foreach (var eventId in events[row.Record])
                 {
-                    var key = (row.SequenceNumber, eventId);
+                    var key = (row.Record, eventId);
                     if (found.TryGetValue(key, out var copy))
                     {
                         found[key] = copy with { Manifest = row.Manifest };

@@ -40,7 +40,7 @@ internal sealed class EventLookup
 
     private EventLookup(JournalReader journal, string id, GenerationStart start, long latest, TimeSpan timeLimit)
     {
-        (_journal, _id, _start, _all) = (journal, id, start, new RecordRange(start.Sequence, latest));
+        (_journal, _id, _start, _all) = (journal, id, start, new RecordRange(start.Record, latest));
         _scan = new JournalScan(journal, id, timeLimit);
         _numbers = new EventNumberSearch(journal, _scan, id, _all);
     }
@@ -55,7 +55,7 @@ internal sealed class EventLookup
 
     public static async Task<EventLookup> CreateAsync(
         JournalReader journal, string id, GenerationStart start, TimeSpan timeLimit, CancellationToken cancellation) =>
-        new(journal, id, start, (await journal.GetBoundsAsync(id, start.Sequence, cancellation)).Highest, timeLimit);
+        new(journal, id, start, (await journal.GetBoundsAsync(id, start.Record, cancellation)).Highest, timeLimit);
 
     /// <summary>Includes the deliveries and other outcomes that were recorded after this lookup was created.</summary>
     public async Task CatchUpAsync(CancellationToken cancellation) =>
@@ -150,10 +150,10 @@ internal sealed class EventLookup
         ReadParts(row).Reverse().SelectMany(part => part switch
         {
             EventAccepted { IsFiltered: true, Payload.IsEmpty: false } e =>
-                [new EventLocation(e.EventId, e.Number, row.SequenceNumber, row.SequenceNumber) { IsAcceptance = true }],
+                [new EventLocation(e.EventId, e.Number, row.Record, row.Record) { IsAcceptance = true }],
             EventsDelivered e => e.Deliveries.Reverse().Select(d =>
-                new EventLocation(d.Attempt.EventId, d.Attempt.Number, d.Attempt.PayloadRecord, row.SequenceNumber)),
-            DeliveredEventReplayed e => [new EventLocation(e.EventId, e.Number, row.SequenceNumber, row.SequenceNumber)],
+                new EventLocation(d.Attempt.EventId, d.Attempt.Number, d.Attempt.PayloadRecord, row.Record)),
+            DeliveredEventReplayed e => [new EventLocation(e.EventId, e.Number, row.Record, row.Record)],
             _ => [],
         });
 
@@ -234,7 +234,7 @@ internal sealed class EventLookup
             {
                 foreach (var entry in HistoryEntry.In(row).Where(entry => entry.EventId == location.EventId))
                 {
-                    if (trails.Add(entry, row.SequenceNumber) is not null && entry.Place is { } place)
+                    if (trails.Add(entry, row.Record) is not null && entry.Place is { } place)
                     {
                         isQueued = place == EventPlace.Queue;
                     }

@@ -68,7 +68,7 @@ internal sealed class EventNumberSearch(JournalReader journal, JournalScan scan,
             var summarized = parts.OfType<EventsSummarized>().SelectMany(s => s.Events).Where(e => e.AcceptedAt is not null);
             if (accepted.Keys.Concat(summarized.Select(e => e.Number)).DefaultIfEmpty().Max() is > 0 and var highest)
             {
-                return new Probe(row.SequenceNumber, highest, accepted);
+                return new Probe(row.Record, highest, accepted);
             }
         }
 

@@ -178,7 +178,7 @@ public sealed class EventSearch(
         var found = current.Value;
         // A newer event may have reused the id.
         var held = number is null || found.Held?.Number == number ? found.Held : null;
-        var isAcceptance = found.PayloadRecord > start.Sequence;
+        var isAcceptance = found.PayloadRecord > start.Record;
         location ??= held is not null || (number is null && isAcceptance)
             ? new EventLocation(eventId, held?.Number ?? 0, found.PayloadRecord, found.PayloadRecord)
             {

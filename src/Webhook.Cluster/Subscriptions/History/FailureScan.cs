@@ -13,8 +13,8 @@ internal sealed class FailureScan(JournalReader journal, string id, GenerationSt
 
     public async Task<AttemptList> ReadAsync(DateTimeOffset since, long? before, int limit, CancellationToken cancellation)
     {
-        var first = await journal.FindFirstSinceAsync(id, start.Sequence, since, cancellation);
-        var (_, latest) = await journal.GetBoundsAsync(id, start.Sequence, cancellation);
+        var first = await journal.FindFirstSinceAsync(id, start.Record, since, cancellation);
+        var (_, latest) = await journal.GetBoundsAsync(id, start.Record, cancellation);
         var range = new RecordRange(first, Math.Min(latest, before - 1 ?? latest));
         var page = await FindAsync(range, since, limit, cancellation);
         if (page.Attempts.Count == 0)
@@ -49,7 +49,7 @@ internal sealed class FailureScan(JournalReader journal, string id, GenerationSt
 
                 if (attempts.Count == limit)
                 {
-                    return new AttemptList(attempts) { Next = row.SequenceNumber + 1 };
+                    return new AttemptList(attempts) { Next = row.Record + 1 };
                 }
 
                 attempts.Add(attempt);

@@ -19,7 +19,7 @@ internal sealed class RecentEvents(JournalReader journal, SubscriptionClient cli
             return start.Rejection;
         }
 
-        var query = new JournalQuery(id, start.Value.Sequence, long.MaxValue, JournalRecords.Acceptances)
+        var query = new JournalQuery(id, start.Value.Record, long.MaxValue, JournalRecords.Acceptances)
         {
             Descending = true,
             Paging = Paging.BySize,

@@ -40,7 +40,7 @@ public sealed class RemovedEvents
                 _byId[key.EventId] = removals = [];
             }
 
-            removals.Add((key, row.SequenceNumber));
+            removals.Add((key, row.Record));
         }
     }
 }

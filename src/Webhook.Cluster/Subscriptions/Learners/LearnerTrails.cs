@@ -56,7 +56,7 @@ internal sealed class LearnerTrails(LearnerRecords records)
         }
 
         var entries = HistoryEntry.In(row).ToList();
-        entries.ForEach(entry => Add(entry, row.SequenceNumber));
+        entries.ForEach(entry => Add(entry, row.Record));
         return entries;
     }
 
@@ -66,7 +66,7 @@ internal sealed class LearnerTrails(LearnerRecords records)
     {
         foreach (var entry in HistoryEntry.In(row).Where(entry => !entry.Payload.IsEmpty && !records.Matches(entry)))
         {
-            Add(entry, row.SequenceNumber);
+            Add(entry, row.Record);
         }
     }
 

@@ -37,7 +37,7 @@ public sealed class SubscriptionListTable(Database database)
         ("last_error", r => r.LastError),
         ("last_delivered_at", r => r.LastDeliveredAt?.ToUniversalTime()),
         ("oldest_queued_at", r => r.OldestQueuedAt?.ToUniversalTime()),
-        ("facts_sequence", r => r.Facts is null ? null : r.SequenceNumber),
+        ("facts_sequence", r => r.Facts is null ? null : r.Record),
         ("endpoint_works", r => r.Facts is { IsEndpointWorking: true } ? 1 : 0),
         ("deferred_events", r => r.Facts?.Deferred),
         ("held_bytes", r => r.Facts?.HeldBytes),
@@ -47,7 +47,7 @@ public sealed class SubscriptionListTable(Database database)
         ("client_certificate_expires_at", r => r.Facts?.Certificates.Client?.ToUniversalTime()),
         ("trusted_ca_expires_at", r => r.Facts?.Certificates.TrustedCa?.ToUniversalTime()),
         ("updated_at", _ => DateTimeOffset.UtcNow),
-        ("sequence_number", r => r.SequenceNumber),
+        ("sequence_number", r => r.Record),
         ("generation", r => r.Generation),
     ];
 

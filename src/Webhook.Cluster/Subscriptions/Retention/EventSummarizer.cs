@@ -44,7 +44,7 @@ internal sealed class EventSummarizer(
             if (!JournalRecords.Summaries.Contains(row.Manifest))
             {
                 var record = RecordSummaries.From(row, erased);
-                var staying = held[row.SequenceNumber].Select(e => e.Number).ToHashSet();
+                var staying = held[row.Record].Select(e => e.Number).ToHashSet();
                 entries.AddRange(record.Events.Where(e => e.DeliveredAt is not null || !staying.Contains(e.Number)));
                 times.Add(record.At);
             }
@@ -71,10 +71,10 @@ internal sealed class EventSummarizer(
         if (previous is not null && ReadParts(previous) is [EventsSummarized earlier])
         {
             var merged = EventSummary.Merge(earlier.Events.Concat(entries));
-            if (previous.SequenceNumber == position
+            if (previous.Record == position
                 || (merged.Count <= MaxMergedEvents && times.Max() - earlier.At < DeliveryPolicy.MaxSummarySpan))
             {
-                return new StoredSummary(previous.SequenceNumber, earlier with { Events = merged });
+                return new StoredSummary(previous.Record, earlier with { Events = merged });
             }
         }
 

@@ -106,7 +106,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             if (attempts.Count > 0)
             {
                 await database.WriteAsync(connection =>
-                    RewriteAsync(connection, id, row.SequenceNumber, record => PayloadRemoval.Erase(record, attempts.Contains)));
+                    RewriteAsync(connection, id, row.Record, record => PayloadRemoval.Erase(record, attempts.Contains)));
             }
         }
     }
@@ -121,9 +121,9 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             foreach (var run in SplitIntoRuns(page, deletion.CreationRecord))
             {
                 summarizer ??= new EventSummarizer(
-                    _journal, deletion, held, await FindRemovedAsync(deletion, run[0].SequenceNumber));
+                    _journal, deletion, held, await FindRemovedAsync(deletion, run[0].Record));
                 var summary = await summarizer.SummarizeAsync(
-                    [.. run.Select(r => r.SequenceNumber)], new DateTimeOffset(run[0].Created, TimeSpan.Zero), summariesBefore);
+                    [.. run.Select(r => r.Record)], new DateTimeOffset(run[0].Created, TimeSpan.Zero), summariesBefore);
                 await database.WriteAsync(connection => DeleteAsync(connection, deletion, run, held, summary));
             }
         }
@@ -151,7 +151,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
                 yield break;
             }
 
-            from = expired[^1].SequenceNumber + 1;
+            from = expired[^1].Record + 1;
         }
     }
 
@@ -166,7 +166,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
         {
             if (run is [var first, ..]
                 && (header.IsRetainedSummary
-                    || (first.SequenceNumber < creationRecord && header.SequenceNumber >= creationRecord)
+                    || (first.Record < creationRecord && header.Record >= creationRecord)
                     || header.Created - first.Created >= DeliveryPolicy.MaxSummarySpan.Ticks))
             {
                 yield return run;
@@ -206,14 +206,14 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     {
         var records = JournalReader.RecordsOf(connection, deletion.SubscriptionId);
         var summaryPosition = summary?.Position ?? 0;
-        var kept = expired.Select(r => r.SequenceNumber).Where(held.Contains).ToList();
+        var kept = expired.Select(r => r.Record).Where(held.Contains).ToList();
         foreach (var numbers in kept.Chunk(HeldPageSize))
         {
             await ReduceToHeldAsync(connection, deletion.SubscriptionId, numbers, held);
         }
 
         // Records before this page have already been processed; any that remain are still needed.
-        var (first, last) = (expired[0].SequenceNumber, expired[^1].SequenceNumber);
+        var (first, last) = (expired[0].Record, expired[^1].Record);
         if (kept.Count < expired.Count)
         {
             long[] staying = [.. kept, summaryPosition, deletion.UpTo];
@@ -246,10 +246,10 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             .ToListAsync();
         foreach (var row in rows)
         {
-            var ids = held[row.SequenceNumber].Select(e => e.EventId).ToHashSet(StringComparer.Ordinal);
+            var ids = held[row.Record].Select(e => e.EventId).ToHashSet(StringComparer.Ordinal);
             if (!await TryRewriteAsync(connection, subscriptionId, row, Reduce))
             {
-                await RewriteAsync(connection, subscriptionId, row.SequenceNumber, Reduce);
+                await RewriteAsync(connection, subscriptionId, row.Record, Reduce);
             }
 
             SubscriptionEvent? Reduce(SubscriptionEvent record) =>
@@ -335,25 +335,25 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             if (record is EventDropped dropped && keys[dropped.EventId].Any(key => key.At is null))
             {
                 // Dropping a replayed event also leads here. Only a later erasure removes the learner from the drop's record.
-                removed ??= await FindRemovedAsync(deletion, row.SequenceNumber);
-                if (!removed.Contains(dropped.EventId, dropped.At, row.SequenceNumber))
+                removed ??= await FindRemovedAsync(deletion, row.Record);
+                if (!removed.Contains(dropped.EventId, dropped.At, row.Record))
                 {
                     continue;
                 }
             }
 
-            if (ReferenceEquals(Redact(record, row.SequenceNumber), record))
+            if (ReferenceEquals(Redact(record, row.Record), record))
             {
                 continue;
             }
 
             if (record is EventRefused or AttemptFailed or TransformationFailed)
             {
-                await RedactAsync(row.SequenceNumber);
+                await RedactAsync(row.Record);
             }
             else
             {
-                remaining.Add(row.SequenceNumber);
+                remaining.Add(row.Record);
             }
         }
 
@@ -421,7 +421,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
 
         // Compare and swap: overwriting a concurrent deletion's change would restore the payload that it removed.
         var unchanged = JournalReader.RecordsOf(connection, subscriptionId)
-            .Where(r => r.SequenceNumber == stored.SequenceNumber && r.Message == stored.Message);
+            .Where(r => r.SequenceNumber == stored.Record && r.Message == stored.Message);
         var changed = rewritten is null
             ? await unchanged.DeleteAsync()
             : await unchanged.Set(r => r.Manifest, JournalRecords.Table.ManifestOf(rewritten))
@@ -431,5 +431,5 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     }
 
     /// <summary>A record's metadata, without its contents.</summary>
-    private sealed record RecordHeader(long SequenceNumber, long Created, bool IsRetainedSummary);
+    private sealed record RecordHeader(long Record, long Created, bool IsRetainedSummary);
 }

@@ -135,10 +135,10 @@ internal sealed class DatabaseVerifier(
         {
             var snapshot = await stored.ReadSnapshotAsync(persistenceId, cancellation);
             var start = snapshot is null ? SubscriptionState.Initial : TryRead<SubscriptionSnapshot>(snapshot)?.State;
-            if (start is null || start.LastRecord != (snapshot?.SequenceNumber ?? 0))
+            if (start is null || start.LastRecord != (snapshot?.Record ?? 0))
             {
                 report.Damage.Add(
-                    $"The snapshot at record {snapshot?.SequenceNumber} is corrupt, or was written by a newer version.");
+                    $"The snapshot at record {snapshot?.Record} is corrupt, or was written by a newer version.");
                 return null;
             }
 
@@ -150,15 +150,15 @@ internal sealed class DatabaseVerifier(
                 var record = isDeleted ? null : TryRead<SubscriptionEvent>(row);
                 if (isDeleted)
                 {
-                    check.AddDeleted(row.SequenceNumber);
+                    check.AddDeleted(row.Record);
                 }
                 else if (record is not null)
                 {
-                    check.Add(row.SequenceNumber, record, isRestored: row.Writer == nameof(LostRecords));
+                    check.Add(row.Record, record, isRestored: row.Writer == nameof(LostRecords));
                 }
                 else
                 {
-                    check.AddUnreadable(row.SequenceNumber);
+                    check.AddUnreadable(row.Record);
                 }
 
                 onRecord(record);

@@ -29,13 +29,13 @@ internal sealed record ShardingCheck(string StoreId, string? Problem, long LastR
             || ShardingRecords.IsSnapshot(id, snapshot.SerializerId, snapshot.Manifest, snapshot.Content)
                 ? null
                 : $"The snapshot of {ShardingRecords.Describe(id)} is corrupt.";
-        var (last, newest) = (snapshot?.SequenceNumber ?? 0, DateTimeOffset.MinValue);
+        var (last, newest) = (snapshot?.Record ?? 0, DateTimeOffset.MinValue);
         await foreach (var row in stored.ReadRecordsAsync(id, last, cancellation))
         {
-            (last, newest) = (row.SequenceNumber, row.CreatedAt > newest ? row.CreatedAt : newest);
+            (last, newest) = (row.Record, row.CreatedAt > newest ? row.CreatedAt : newest);
             if (!row.IsDeleted && !ShardingRecords.IsRecord(id, row.SerializerId, row.Manifest, row.Content))
             {
-                problem ??= $"Record {row.SequenceNumber} of {ShardingRecords.Describe(id)} is corrupt.";
+                problem ??= $"Record {row.Record} of {ShardingRecords.Describe(id)} is corrupt.";
             }
         }
 

@@ -75,7 +75,7 @@ internal sealed class StoredSubscriptions(ReadOnlyDatabase database, bool hasLis
             count = 0;
             await foreach (var row in database.QueryAsync(sql, [persistenceId, after], ReadRecord, cancellation))
             {
-                (after, count) = (row.SequenceNumber, count + 1);
+                (after, count) = (row.Record, count + 1);
                 yield return row;
             }
         }
@@ -118,7 +118,7 @@ internal sealed class StoredSubscriptions(ReadOnlyDatabase database, bool hasLis
 }
 
 /// <summary>A row of the journal or the snapshot store.</summary>
-internal sealed record StoredRow(long SequenceNumber, string Manifest, int SerializerId, byte[] Content)
+internal sealed record StoredRow(long Record, string Manifest, int SerializerId, byte[] Content)
 {
     public bool IsDeleted { get; init; }
 

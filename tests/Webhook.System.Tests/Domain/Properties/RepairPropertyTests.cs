@@ -110,12 +110,12 @@ public sealed class RepairPropertyTests
         {
             var copy = Stored.Snapshots.Values.LastOrDefault() ?? new Copy(SubscriptionState.Initial, Lineage.None, []);
             copy = copy with { Lineage = Lineage.None.ExistingAt(Now.UtcTicks) };
-            return Stored.Rows.Values.Where(row => row.Stored.Sequence > copy.State.LastRecord).Aggregate(copy, Apply);
+            return Stored.Rows.Values.Where(row => row.Stored.Record > copy.State.LastRecord).Aggregate(copy, Apply);
         }
 
         private static Copy Apply(Copy copy, Row row) => new(
-            RecoveryRules.Apply(copy.State, row.Record, row.Stored.Sequence),
-            copy.Lineage.WithRecord(row.Stored.Sequence, row.Stored.Writer),
+            RecoveryRules.Apply(copy.State, row.Record, row.Stored.Record),
+            copy.Lineage.WithRecord(row.Stored.Record, row.Stored.Writer),
             copy.Ancestors.Union(row.Ids));
 
         private void Start(int node)
@@ -159,7 +159,7 @@ public sealed class RepairPropertyTests
             _lateWrite = () =>
             {
                 // Left out: the journal also accepts a write whose lost predecessor has been replaced (docs/decisions/database-failover.md).
-                var isReplaced = Stored.Rows.GetValueOrDefault(row.Stored.Sequence - 1)?.Ids.IsSubsetOf(ancestors) == false;
+                var isReplaced = Stored.Rows.GetValueOrDefault(row.Stored.Record - 1)?.Ids.IsSubsetOf(ancestors) == false;
                 if (!isReplaced && TryInsert(row))
                 {
                     seen.Add("late write");
@@ -210,7 +210,7 @@ public sealed class RepairPropertyTests
         /// <summary>As in the real journal, the number must be free and the preceding number must be taken.</summary>
         private bool TryInsert(Row row)
         {
-            var number = row.Stored.Sequence;
+            var number = row.Stored.Record;
             if (Stored.Rows.ContainsKey(number) || (number > 1 && !Stored.Rows.ContainsKey(number - 1)))
             {
                 return false;
@@ -291,7 +291,7 @@ public sealed class RepairPropertyTests
         private RepairDecision Compare(Copy copy, long? otherOwnerAt = null)
         {
             var sequence = copy.State.LastRecord;
-            var closest = Stored.Rows.Values.LastOrDefault(row => row.Stored.Sequence <= sequence);
+            var closest = Stored.Rows.Values.LastOrDefault(row => row.Stored.Record <= sequence);
             var decision = RepairRules.Decide(
                 sequence, copy.Lineage, new StoredJournal(closest?.Stored, Stored.LastRecord, Stored.Snapshots.Keys.LastOrDefault()), otherOwnerAt);
             seen.Add(decision.Repair.ToString());

@@ -36,7 +36,7 @@ public sealed class ProblemQueryTests : IDisposable
         var rows = (await search.SortedAsync(new(), SubscriptionListOrder.By(SubscriptionListColumn.Status), 0, 500))
             .Select(row => StatusRules.AddTo(row, Policy, Now))
             .ToList();
-        Assert.DoesNotContain(rows, row => row.SequenceNumber == 2 && (row.Facts is not null || row.Status == StatusRules.Healthy));
+        Assert.DoesNotContain(rows, row => row.Record == 2 && (row.Facts is not null || row.Status == StatusRules.Healthy));
         var worst = rows.Select(row => row.Problems is [var first, ..] ? (int)first.Kind : int.MaxValue).ToList();
         Assert.Equal(worst.Order(), worst);
 

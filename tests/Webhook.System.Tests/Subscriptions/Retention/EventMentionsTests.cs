@@ -37,10 +37,10 @@ public sealed class EventMentionsTests : IDisposable
                 var absent = Enumerable.Range(0, Math.Max(0, count - mixed.Length + (isAboveLimit ? 1 : 0)));
                 string[] ids = [.. mixed, .. absent.Select(i => $"absent-{i}")];
                 var expected = all.Where(row => HistoryEntry.In(row).Any(entry => ids.Contains(entry.EventId)))
-                    .Select(row => row.SequenceNumber).ToHashSet();
+                    .Select(row => row.Record).ToHashSet();
 
                 var selected = await reader.ReadAsync(EventMentions.Query(Id, journal.State.LastRecord, ids))
-                    .Select(row => row.SequenceNumber).ToHashSetAsync();
+                    .Select(row => row.Record).ToHashSetAsync();
 
                 Assert.InRange(expected.Count, 10, all.Count / 4);
                 Assert.Superset(expected, selected);

@@ -84,7 +84,7 @@ public sealed class JournalPrunerTests : IDisposable
             await journal.SweepAsync();
 
             var rows = await new JournalReader(database).ReadAsync(new("a", 1, long.MaxValue)).ToListAsync();
-            Assert.Equal([1, journal.State.LastRecord], rows.Select(row => row.SequenceNumber));
+            Assert.Equal([1, journal.State.LastRecord], rows.Select(row => row.Record));
             Assert.All(rows, row => Assert.Contains(row.Manifest, JournalRecords.Summaries));
             var statement = await journal.ReadStatementAsync(SimulatedJournal.Start, journal.Now);
             Assert.Equal(["e1 delivered", "e2 filtered"], statement.Select(line => $"{line.Event.EventId} {line.State}"));

@@ -106,7 +106,7 @@ public sealed class ForwardScanTests : IDisposable
             if (row is not null)
             {
                 trails.Add(row);
-                read.Add(row.SequenceNumber);
+                read.Add(row.Record);
             }
         }
 

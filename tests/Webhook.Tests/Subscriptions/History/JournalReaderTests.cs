@@ -28,7 +28,7 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
             {
                 var rows = await new JournalReader(_database, pageSize).ReadAsync(variant).ToListAsync();
                 Assert.All(rows, row => Assert.Equal("one"u8.ToArray(), row.Message));
-                Assert.Equal(expected, string.Join(',', rows.Select(row => row.SequenceNumber)));
+                Assert.Equal(expected, string.Join(',', rows.Select(row => row.Record)));
             }
         }
     }
@@ -91,7 +91,7 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
         async Task<List<long>> ReadAsync(string id, long from, bool descending) =>
             await new JournalReader(_database, pageSize: 2)
                 .ReadAsync(new(id, from, long.MaxValue, ["even"]) { IsSparse = true, Descending = descending })
-                .Select(r => r.SequenceNumber).ToListAsync();
+                .Select(r => r.Record).ToListAsync();
     }
 
     /// <summary>A read-only journal.</summary>

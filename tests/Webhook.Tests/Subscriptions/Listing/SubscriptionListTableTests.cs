@@ -76,7 +76,7 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
                 foreach (var row in batch)
                 {
                     var isOlder = newest.TryGetValue(row.Id, out var kept)
-                        && (row.Generation, row.SequenceNumber).CompareTo((kept.Generation, kept.SequenceNumber)) < 0;
+                        && (row.Generation, row.Record).CompareTo((kept.Generation, kept.Record)) < 0;
                     newest[row.Id] = isOlder ? kept! : row;
                 }
             }
@@ -103,6 +103,6 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
         var rows = await new SubscriptionListSearch(new SubscriptionListTable(_database))
             .PageAsync(new SubscriptionListFilter(), after: null, before: null, 100);
         Assert.Equal(20, rows.Count);
-        Assert.All(rows, r => Assert.Equal((7, 10L), (r.Generation, r.SequenceNumber)));
+        Assert.All(rows, r => Assert.Equal((7, 10L), (r.Generation, r.Record)));
     }
 }

@@ -45,7 +45,7 @@ public sealed class SubscriptionListWriterTests
         using var writer = Writer(rows =>
         {
             // The outage lasts until the newer row arrives.
-            if (rows.Any(r => r.SequenceNumber == 2))
+            if (rows.Any(r => r.Record == 2))
             {
                 return Write(rows);
             }
@@ -60,7 +60,7 @@ public sealed class SubscriptionListWriterTests
         Assert.NotEqual(TimeSpan.Zero, writer.Lag);
         writer.Update(Row("a", 1, 2, "Waiting"));
         await Eventually.TrueAsync(() => writer.Lag == TimeSpan.Zero, "written after all");
-        Assert.Equal(["a 2", "b 1"], _batches.SelectMany(b => b).Select(r => $"{r.Id} {r.SequenceNumber}").Order());
+        Assert.Equal(["a 2", "b 1"], _batches.SelectMany(b => b).Select(r => $"{r.Id} {r.Record}").Order());
     }
 
     [Fact]

@@ -30,9 +30,9 @@ internal sealed class ForwardScan(JournalReader journal, JournalQuery reread, Ha
                 yield return passed;
             }
 
-            foreach (var row in page.Where(row => row.SequenceNumber > Reached))
+            foreach (var row in page.Where(row => row.Record > Reached))
             {
-                Reached = row.SequenceNumber;
+                Reached = row.Record;
                 Remember(row);
                 yield return [row];
             }
@@ -69,7 +69,7 @@ internal sealed class ForwardScan(JournalReader journal, JournalQuery reread, Ha
     {
         if (JournalRecords.Summaries.Contains(row.Manifest))
         {
-            seen.Add(new SummaryVersion(row.SequenceNumber, row.Message.Length));
+            seen.Add(new SummaryVersion(row.Record, row.Message.Length));
         }
     }
 }

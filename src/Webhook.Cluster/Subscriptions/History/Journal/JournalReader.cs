@@ -61,7 +61,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
             {
                 isFull = page.Count == limit;
                 yield return (page, isFull);
-                (rest, limit) = (rest.After(last.SequenceNumber, query.Descending), paging.LimitAfter(page));
+                (rest, limit) = (rest.After(last.Record, query.Descending), paging.LimitAfter(page));
             }
         }
     }
@@ -279,5 +279,5 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     private static int SizeOf(byte[] bytes) => throw new NotSupportedException("This function runs only in the database.");
 }
 
-/// <summary>A raw journal record. <paramref name="SequenceNumber"/> is its record number, starting at 1.</summary>
-public sealed record JournalRow(long SequenceNumber, string Manifest, byte[] Message);
+/// <summary>A raw journal record. <paramref name="Record"/> is its record number, starting at 1.</summary>
+public sealed record JournalRow(long Record, string Manifest, byte[] Message);

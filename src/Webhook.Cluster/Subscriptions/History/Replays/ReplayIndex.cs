@@ -87,7 +87,7 @@ internal sealed class ReplayIndex(JournalReader journal)
         {
             if (ReadParts(row) is [DeliveredEventReplayed replayed])
             {
-                range.Replayed.Add(replayed.EventId, replayed.Number, row.SequenceNumber);
+                range.Replayed.Add(replayed.EventId, replayed.Number, row.Record);
             }
         }
     }

@@ -154,7 +154,7 @@ internal sealed class ReplaySender(SubscriptionClient client, EventHistory histo
     private async Task<Removals?> FindRemovalsAsync(string id, long readAt)
     {
         var reply = await client.AskAsync(new GetGenerationStart(id), CancellationToken.None);
-        if (reply.Value is not { } start || start.Sequence > readAt)
+        if (reply.Value is not { } start || start.Record > readAt)
         {
             return null;
         }

@@ -212,7 +212,7 @@ public sealed class Replayer(
             progress.AddExpired(e.EventId, e.Number);
         }
 
-        if (range.Since < expiredBefore && !await history.ReachesBackToAsync(id, start.Sequence, range.Since, cancellation))
+        if (range.Since < expiredBefore && !await history.ReachesBackToAsync(id, start.Record, range.Since, cancellation))
         {
             progress.UncountedUntil = Earlier(range.Until, expiredBefore);
         }

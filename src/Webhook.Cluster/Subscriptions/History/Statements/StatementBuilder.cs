@@ -158,5 +158,5 @@ internal sealed record StatementScope(
     long CompleteUntil, IReadOnlyDictionary<long, EventView> Held)
 {
     /// <summary>The record that created the subscription. Earlier records belong to a previous owner of the id.</summary>
-    public long CreationRecord => Start.Sequence;
+    public long CreationRecord => Start.Record;
 }

@@ -74,7 +74,7 @@ public sealed class StatementReader(JournalReader journal, SubscriptionClient cl
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<DateTimeOffset?> FindEarliestAsync(string id, CancellationToken cancellation) =>
         await client.AskAsync(new GetGenerationStart(id), cancellation) is { Value: { } start }
-        && await journal.FirstAsync(new(id, start.Sequence, long.MaxValue), cancellation)
+        && await journal.FirstAsync(new(id, start.Record, long.MaxValue), cancellation)
             is { Manifest: not JournalRecords.Deleted } oldest
             ? HistoryRecords.ReadParts(oldest)[0].At
             : null;

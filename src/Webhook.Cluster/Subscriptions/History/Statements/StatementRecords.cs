@@ -45,7 +45,7 @@ internal sealed class StatementRecords(JournalReader journal, StatementScope sco
                 var record = RecordSummaries.From(row, erased, withLearners: false);
                 yield return (row, record);
 
-                while (followUps.TryPeek(out var passed) && passed.Last < row.SequenceNumber)
+                while (followUps.TryPeek(out var passed) && passed.Last < row.Record)
                 {
                     followUps.Dequeue();
                     lastQueuedAt = record.At > lastQueuedAt ? record.At : lastQueuedAt;
@@ -65,11 +65,11 @@ internal sealed class StatementRecords(JournalReader journal, StatementScope sco
                 // A sweep may have moved the follow-up into the summary before it.
                 if (await FindLastOutcomeAsync(scan.Reached + 1, ahead.First, cancellation) is { } target)
                 {
-                    next = target.SequenceNumber;
+                    next = target.Record;
                     if (JournalRecords.Summaries.Contains(target.Manifest))
                     {
                         // No sweep moves an event past an existing summary.
-                        summaries = summaries with { From = target.SequenceNumber };
+                        summaries = summaries with { From = target.Record };
                     }
 
                     break;

@@ -44,7 +44,7 @@ internal sealed class StatementScan(JournalReader journal, StatementScope scope)
             var hasDeliveries = row.Manifest == JournalRecords.EventsDelivered || events.Any(e => e.Outcome is not null);
             if (events.Any(e => e.AcceptedAt >= scope.Since || e.DeliveredAt >= scope.Since))
             {
-                first = row.SequenceNumber;
+                first = row.Record;
             }
             else if (hasDeliveries && JournalRecords.Summaries.Contains(row.Manifest))
             {
@@ -103,7 +103,7 @@ internal sealed class StatementScan(JournalReader journal, StatementScope scope)
         {
             if (replayed is null && record.Events.Any(IsFilteredInRange))
             {
-                replayed = await FindDeliveriesOfFilteredAsync(row.SequenceNumber, cancellation);
+                replayed = await FindDeliveriesOfFilteredAsync(row.Record, cancellation);
             }
 
             foreach (var entry in record.Events)

@@ -50,7 +50,6 @@ public sealed record SubscriptionState
     /// </summary>
     public ImmutableArray<RecordRange> FollowUps { get; init; } = [];
 
-    // compat: 0.5
     /// <summary>The first record that <see cref="FollowUps"/> accounts for; null after loading an older snapshot.</summary>
     public long? FollowUpsFrom { get; init; }
 
@@ -72,7 +71,6 @@ public sealed record SubscriptionState
     /// <summary>A cancelled subscription neither accepts nor delivers events until it is created again.</summary>
     public bool IsCancelled { get; init; }
 
-    // compat: 0.3
     /// <summary>
     /// The start of a cancelled subscription's retention period. Null if the subscription is not cancelled, or if 0.3 cancelled
     /// it; the period then starts when a newer node first opens the database.

@@ -183,7 +183,6 @@ public static class SubscriptionViews
         };
     }
 
-    // compat: 0.5
     /// <summary>
     /// The attempt that deferred or parked an event. Older snapshots have it only if it is one of the recent attempts.
     /// </summary>

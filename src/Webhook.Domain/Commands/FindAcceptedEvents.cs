@@ -6,7 +6,6 @@ public sealed record FindAcceptedEvents(string SubscriptionId, IReadOnlyList<str
 
 public sealed record AcceptedEvents(IReadOnlyList<string> EventIds) : ISubscriptionReply
 {
-    // compat: 0.8
     /// <summary>When each of <see cref="EventIds"/> was last accepted; null if the reply comes from an older node.</summary>
     public IReadOnlyList<DateTimeOffset>? AcceptedAt { get; init; }
 

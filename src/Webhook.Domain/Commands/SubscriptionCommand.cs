@@ -87,7 +87,6 @@ public sealed record ReplayDeliveredEvent(string SubscriptionId, string EventId,
     /// </summary>
     public long? ReadAt { get; init; }
 
-    // compat: 0.3
     /// <summary>When the event was first accepted. Null if the command comes from a 0.3.0 node.</summary>
     public DateTimeOffset? AcceptedAt { get; init; }
 

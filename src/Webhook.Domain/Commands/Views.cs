@@ -288,7 +288,6 @@ public sealed record EventFound(
 /// <summary>The record number at which the current generation starts.</summary>
 public sealed record GenerationStart([property: JsonPropertyName("sequence")] long Record) : ISubscriptionReply
 {
-    // compat: 0.3
     /// <summary>The last record number; null if the reply comes from a 0.3.0 node.</summary>
     public long? Latest { get; init; }
 

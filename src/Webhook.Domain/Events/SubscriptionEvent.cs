@@ -33,7 +33,6 @@ public sealed record SettingsChanged(SubscriptionSettings Settings, DateTimeOffs
 
 public sealed record SubscriptionCancelled(DateTimeOffset At) : SubscriptionEvent(At)
 {
-    // compat: 0.3
     /// <summary>
     /// The start of the retention period. Null in records of 0.3, which kept cancelled subscriptions indefinitely.
     /// </summary>
@@ -152,7 +151,6 @@ public sealed record ParkedEventReplayed(string EventId, DateTimeOffset At, Read
     /// <summary>Whether this is the first event for which the current filter gave true.</summary>
     public bool IsFilterPass { get; init; }
 
-    // compat: 0.3
     /// <summary>When the event was accepted. Null in records of version 0.3.0.</summary>
     public DateTimeOffset? AcceptedAt { get; init; }
 }
@@ -170,7 +168,6 @@ public sealed record DeliveredEventReplayed(string EventId, DateTimeOffset At, R
     /// <summary>Whether this is the first event for which the current filter gave true.</summary>
     public bool IsFilterPass { get; init; }
 
-    // compat: 0.3
     /// <summary>When the event was first accepted. Null in records of version 0.3.0.</summary>
     public DateTimeOffset? AcceptedAt { get; init; }
 
@@ -199,7 +196,6 @@ public sealed record EventsSummarized(IReadOnlyList<EventSummary> Events, DateTi
 /// <param name="At">When the erasure was recorded.</param>
 public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset At) : SubscriptionEvent(At)
 {
-    // compat: 0.7
     /// <summary>The erased events. Null for an erasure by version 0.7.0 or older, which applies to every use of an id.</summary>
     /// <remarks>The manifest is unchanged, so that a rollback stays possible. Older versions ignore this field.</remarks>
     public IReadOnlyList<EventKey>? Events { get; init; }

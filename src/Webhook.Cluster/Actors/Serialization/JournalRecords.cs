@@ -24,11 +24,9 @@ public static class JournalRecords
     /// <summary>A batch of accepted events with their payloads.</summary>
     public const string EventsAccepted = "ea3";
 
-    // compat: 0.7
     /// <summary>An event that a filter left out. It has its own manifest because 0.7.0 would deliver the event.</summary>
     public const string EventFiltered = "ea5";
 
-    // compat: 0.7
     /// <summary>A batch of accepted events, at least one of which a filter left out.</summary>
     public const string EventsAcceptedWithFiltered = "ea6";
 
@@ -55,7 +53,6 @@ public static class JournalRecords
 
     public const string EventsSummarized = "es1";
 
-    // compat: 0.7
     /// <summary>A summary with a filtered event, which 0.7.0 would report as removed.</summary>
     public const string EventsSummarizedWithFiltered = "es2";
 
@@ -67,14 +64,12 @@ public static class JournalRecords
 
     public const string Snapshot = "st4";
 
-    // compat: 0.3
     /// <summary>
     /// A snapshot that 0.3.0 must not read: it would drop the newer settings and pending erasures, and does not know the outcome
     /// <c>TransformationFailed</c>.
     /// </summary>
     public const string SnapshotWithHeaders = "st5";
 
-    // compat: 0.4
     /// <summary>
     /// A snapshot that 0.4.0 must not read: it would drop sequence numbers and OAuth settings, and then reuse numbers or send
     /// without a token.
@@ -131,20 +126,17 @@ public static class JournalRecords
         RecordFormat.Of("ss3", JournalJson.Default.SettingsChanged)
             .OnlyIf<SettingsChanged>(e => HasSettingsAddedIn040(e.Settings)),
         RecordFormat.Of("sa1", JournalJson.Default.SubscriptionRecreated),
-        // compat: 0.4
         // OAuth settings need their own manifests, because 0.4.0 would silently drop them.
         RecordFormat.Of("sc4", JournalJson.Default.SubscriptionCreated)
             .OnlyIf<SubscriptionCreated>(e => e.Settings.OAuth is not null),
         RecordFormat.Of("ss4", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => e.Settings.OAuth is not null),
         RecordFormat.Of("sa2", JournalJson.Default.SubscriptionRecreated)
             .OnlyIf<SubscriptionRecreated>(e => e.Settings.OAuth is not null),
-        // compat: 0.5
         // An OAuth audience needs its own manifests, because 0.5.0 would silently drop it.
         RecordFormat.Of("sc5", JournalJson.Default.SubscriptionCreated).OnlyIf<SubscriptionCreated>(e => HasAudience(e.Settings)),
         RecordFormat.Of("ss5", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => HasAudience(e.Settings)),
         RecordFormat.Of("sa3", JournalJson.Default.SubscriptionRecreated)
             .OnlyIf<SubscriptionRecreated>(e => HasAudience(e.Settings)),
-        // compat: 0.7
         RecordFormat.Of("sc6", JournalJson.Default.SubscriptionCreated)
             .OnlyIf<SubscriptionCreated>(e => SettingsTable.UsesAddedIn(SettingsTable.V080, e.Settings)),
         RecordFormat.Of("ss6", JournalJson.Default.SettingsChanged)
@@ -201,9 +193,7 @@ public static class JournalRecords
             || snapshot.Discarded.Any(discarded => discarded.PayloadRecord == StoredPayload.Everywhere)),
         SnapshotAs(SnapshotWithNumbers)
             .OnlyIf<SubscriptionSnapshot>(snapshot => snapshot.State is { LastNumber: > 0 } or { Settings.OAuth: not null }),
-        // compat: 0.5
         SnapshotAs("st7").OnlyIf<SubscriptionSnapshot>(snapshot => HasAudience(snapshot.State.Settings)),
-        // compat: 0.7
         SnapshotAs("st8").OnlyIf<SubscriptionSnapshot>(snapshot =>
             SettingsTable.UsesAddedIn(SettingsTable.V080, snapshot.State.Settings) || snapshot.State.Filtered > 0));
 
@@ -259,7 +249,6 @@ public static class JournalRecords
 
     private static bool HasAudience(SubscriptionSettings? settings) => settings?.OAuth?.Audience is not null;
 
-    // compat: 0.3
     /// <summary>Whether the settings include any that 0.3.0 would drop.</summary>
     private static bool HasSettingsAddedIn040(SubscriptionSettings? settings) =>
         SettingsTable.UsesAddedIn(SettingsTable.V040, settings);

@@ -27,7 +27,6 @@ internal sealed record HeldHeader(
     AttemptRecord? Reason = null,
     DateTimeOffset? UnparkedAt = null);
 
-// compat: 0.3
 /// <summary>
 /// The JSON header of a snapshot. It is followed by the payloads of queued and then parked events, oldest first, and by the
 /// <see cref="DeduplicationBlock"/>. Property names are part of the stored format. <paramref name="Marks"/> is always empty, but

@@ -28,7 +28,6 @@ public static class SubscriptionMessages
         Creation("cn1"),
         Put("cp3").OnlyIf<PutSubscription>(HasSettingsAddedIn040),
         Creation("cn2").OnlyIf<CreateSubscription>(HasSettingsAddedIn040),
-        // compat: 0.4
         // OAuth settings need their own manifest, because 0.4.0 would ignore them and report success.
         Put("cp4").OnlyIf<PutSubscription>(put => put.Change.OAuth.IsGiven),
         Creation("cn3").OnlyIf<CreateSubscription>(put => put.Change.OAuth.IsGiven),
@@ -72,7 +71,6 @@ public static class SubscriptionMessages
         RecordFormat.Of("qt1", SubscriptionMessagesJson.Default.GetSettings),
         RecordFormat.Of("au1", SubscriptionMessagesJson.Default.StoredSettings),
         RecordFormat.Of("qh1", SubscriptionMessagesJson.Default.GetHeldEvents),
-        // compat: 0.3
         // 0.3.0 would ignore the learner filter and return all events, which would then be erased.
         RecordFormat.Of("qh2", SubscriptionMessagesJson.Default.GetHeldEvents)
             .OnlyIf<GetHeldEvents>(query => query.Learner is not null),
@@ -116,16 +114,13 @@ public static class SubscriptionMessages
     /// <summary>The formats of the message that a <see cref="Rerouted"/> wraps.</summary>
     private static readonly RecordTable Table = new(Formats);
 
-    // compat: 0.3
     /// <summary>Whether the change includes settings that 0.3.0 would ignore while reporting success.</summary>
     private static bool HasSettingsAddedIn040(PutSubscription put) =>
         SettingsTable.AddedIn(SettingsTable.V040).Any(setting => setting.IsGivenIn(put.Change));
 
-    // compat: 0.5
     /// <summary>Whether the change sets an OAuth audience, which 0.5.0 would ignore while reporting success.</summary>
     private static bool SetsAudience(PutSubscription put) => !string.IsNullOrWhiteSpace(put.Change.OAuth.Value?.Audience.Value);
 
-    // compat: 0.7
     /// <summary>Whether the change includes fields that 0.7.0 would ignore while reporting success.</summary>
     private static bool HasFieldsAddedIn080(PutSubscription put) =>
         put.Change is { Pause: true } or { PreviousSecret: not null }

@@ -20,7 +20,6 @@ internal sealed record FoundHeader(
 
 internal sealed record ReroutedHeader(string Manifest);
 
-// compat: 0.3
 /// <summary>
 /// The wire form of <see cref="PutSubscription"/>. <c>Discard</c> cannot be null, because 0.3.0 reads it, so <c>Keep</c>
 /// distinguishes an explicit false from an omitted value.

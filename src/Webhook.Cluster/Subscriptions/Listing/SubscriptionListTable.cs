@@ -189,12 +189,10 @@ internal sealed class SubscriptionListRecord
     [Column("last_delivered_at")]
     public DateTimeOffset? LastDeliveredAt { get; set; }
 
-    // compat: 0.5
     /// <summary>Valid only if <see cref="Undelivered"/> is positive, because older nodes do not clear it.</summary>
     [Column("oldest_queued_at")]
     public DateTimeOffset? OldestQueuedAt { get; set; }
 
-    // compat: 0.8
     /// <summary>
     /// The record number that the columns below belong to. They are valid only if it equals <see cref="SequenceNumber"/>, because
     /// older nodes update a row without them.

@@ -91,11 +91,18 @@ internal sealed class OperationRunner(
     private async Task<CommandRejected?> CheckShownAsync(Operation operation, SubscriptionView shown)
     {
         var now = await client.AskAsync(new GetSubscription(shown.Id), CancellationToken.None);
-        return now.IsRejected ? now.Rejection
-            : now.Value.Generation != shown.Generation ? NotVisible
-            : now.Value.Phase == Phase.Cancelled && operation is { Name: not null, AllowsCancelled: false }
-                ? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled.")
-            : null;
+        if (now.IsRejected)
+        {
+            return now.Rejection;
+        }
+
+        if (now.Value.Generation != shown.Generation)
+        {
+            return NotVisible;
+        }
+
+        var isRejected = now.Value.Phase == Phase.Cancelled && operation is { Name: not null, AllowsCancelled: false };
+        return isRejected ? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled.") : null;
     }
 
     /// <summary>Audits a change unless it certainly had no effect. <see cref="AuditLog"/> writes the API's log lines.</summary>

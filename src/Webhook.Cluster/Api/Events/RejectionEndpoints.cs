@@ -69,16 +69,25 @@ internal static class RejectionEndpoints
             return problem;
         }
 
+        if (ReadUntil(body, out var until) is { } invalidTime)
+        {
+            return invalidTime;
+        }
+
         List<string>? eventIds = null;
-        return ReadUntil(body, out var until)
-            ?? (EventSelection.GetField(body, "events"), EventSelection.GetField(body, "all")) switch
-            {
-                ({ } events, null) => ReadEventIds(events, out eventIds),
-                (null, { ValueKind: JsonValueKind.True }) => null,
-                (null, not null) => Problem.Invalid("all", "Expected true. To resolve specific events, list them in events."),
-                _ => Problem.Invalid("events", "Expected exactly one of events and all."),
-            }
-            ?? ApiResults.From(await operations.ResolveAsync(caller, id, eventIds, until, context.RequestAborted));
+        var invalidSelection = (EventSelection.GetField(body, "events"), EventSelection.GetField(body, "all")) switch
+        {
+            ({ } events, null) => ReadEventIds(events, out eventIds),
+            (null, { ValueKind: JsonValueKind.True }) => null,
+            (null, not null) => Problem.Invalid("all", "Expected true. To resolve specific events, list them in events."),
+            _ => Problem.Invalid("events", "Expected exactly one of events and all."),
+        };
+        if (invalidSelection is not null)
+        {
+            return invalidSelection;
+        }
+
+        return ApiResults.From(await operations.ResolveAsync(caller, id, eventIds, until, context.RequestAborted));
     }
 
     private static async Task<IResult> ResolveAllAsync(HttpContext context, Caller caller, RejectionOperations operations)

@@ -60,12 +60,27 @@ internal sealed class EventTrails(bool keepsPayloads = false)
 
         // An attempt that was in flight during a drop is recorded afterwards, when the id may already have been reused.
         var possible = number > 0 ? uses.FindAll(use => use.Number == 0) : uses;
-        return possible.Find(use => entry.Attempt?.PayloadRecord < use.RemovalRecord)
-            ?? (possible is [.., { IsRemoved: false } latest] && Continues(latest, entry) ? latest : null);
+        if (possible.Find(use => entry.Attempt?.PayloadRecord < use.RemovalRecord) is { } removed)
+        {
+            return removed;
+        }
+
+        return possible is [.., { IsRemoved: false } latest] && Continues(latest, entry) ? latest : null;
     }
 
-    private static bool Continues(EventTrail trail, HistoryEntry entry) =>
-        entry.Step == HistoryStep.Accepted
-            ? entry.AcceptedAt == trail.AcceptedAt
-            : trail.Place != EventPlace.Gone || !((entry.AcceptedAt - trail.AcceptedAt)?.Duration() > TimeTolerance);
+    private static bool Continues(EventTrail trail, HistoryEntry entry)
+    {
+        if (entry.Step == HistoryStep.Accepted)
+        {
+            return entry.AcceptedAt == trail.AcceptedAt;
+        }
+
+        // Without both times, nothing shows that the id was reused.
+        if (trail.Place != EventPlace.Gone || entry.AcceptedAt - trail.AcceptedAt is not { } difference)
+        {
+            return true;
+        }
+
+        return difference.Duration() <= TimeTolerance;
+    }
 }

@@ -11,7 +11,7 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Tests.Released;
 
-/// <summary>What released versions offered and wrote still works; there may be more.</summary>
+/// <summary>The interfaces and formats of every released version still work. Additions are allowed.</summary>
 [Trait("Category", "Gate")]
 public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode>
 {

@@ -73,7 +73,7 @@ public class StoppedActorsTests
         Assert.Null(WaitOf("a"));
         Fail(TestSubscription.Epoch);
         Assert.Equal(TwoSeconds, WaitOf("a"));
-        // What is long past is another failure, not the next.
+        // A failure long after the previous one starts the backoff again.
         var later = TestSubscription.Epoch.AddDays(1);
         Fail(later);
         Assert.Equal(new Backoff(later, later.AddSeconds(2)), WaitOf("a"));

@@ -10,7 +10,7 @@ public sealed class NonBlockingWriterTests
     {
         using var reader = new ManualResetEventSlim();
         using var read = new MemoryStream();
-        var told = new TaskCompletionSource<long>();
+        var reported = new TaskCompletionSource<long>();
         await using var log = Writer(
             bytes =>
             {
@@ -18,7 +18,7 @@ public sealed class NonBlockingWriterTests
                 read.Write(bytes);
                 return bytes.Length;
             },
-            told);
+            reported);
         var line = new string('x', 1024 - log.NewLine.Length);
         for (var i = 0; i < (NonBlockingWriter.Capacity / 1024) + 5; i++)
         {
@@ -27,7 +27,7 @@ public sealed class NonBlockingWriterTests
 
         Assert.Equal(5, log.Dropped);
         reader.Set();
-        Assert.Equal(5, await told.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(5, await reported.Task.WaitAsync(TimeSpan.FromSeconds(30)));
         Assert.Equal(NonBlockingWriter.Capacity, read.Length);
     }
 
@@ -36,7 +36,7 @@ public sealed class NonBlockingWriterTests
     {
         using var disk = new MemoryStream();
         var room = 3;
-        var told = new TaskCompletionSource<long>();
+        var reported = new TaskCompletionSource<long>();
         await using var log = Writer(
             bytes =>
             {
@@ -50,16 +50,16 @@ public sealed class NonBlockingWriterTests
                 room -= taken;
                 return taken;
             },
-            told);
+            reported);
         log.Write("first\n");
         log.Write("second\n");
-        await Eventually.TrueAsync(() => log.Dropped == 2, "both are given up");
+        await Eventually.TrueAsync(() => log.Dropped == 2, "both lines are dropped");
         room = int.MaxValue;
         log.Write("third\n");
-        Assert.Equal(2, await told.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(2, await reported.Task.WaitAsync(TimeSpan.FromSeconds(30)));
         Assert.Equal("fir\nthird\n", Encoding.UTF8.GetString(disk.ToArray()));
     }
 
-    private static NonBlockingWriter Writer(Func<ReadOnlySpan<byte>, int> write, TaskCompletionSource<long> told) =>
-        new(write, new UTF8Encoding(false)) { Recovered = told.SetResult };
+    private static NonBlockingWriter Writer(Func<ReadOnlySpan<byte>, int> write, TaskCompletionSource<long> reported) =>
+        new(write, new UTF8Encoding(false)) { Recovered = reported.SetResult };
 }

@@ -5,7 +5,6 @@ namespace Webhook.Tests.Browser;
 
 /// <summary>WebKit copies only during a click. Chromium has no such rule, so these tests check it themselves.</summary>
 [Collection(nameof(Browsers))]
-[Trait("Category", "Gate")]
 public sealed class CopyButtonTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium), IDisposable
 {
     private DistantLink Link => field ??= new DistantLink(Cluster.Nodes[0].Setup.Url);

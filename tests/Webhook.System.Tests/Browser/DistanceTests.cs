@@ -18,7 +18,6 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
     public void Dispose() => Link.Dispose();
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task A_distant_customer_corrects_the_endpoint_and_replays_an_event_despite_a_dropped_connection()
     {
         await Customers.CreateAsync("distant-1", Endpoint.UrlOf("crm"), events: 1);

@@ -60,7 +60,6 @@ public sealed class SampleCommandTests
     [InlineData("--listen: ", "sample", "endpoint", "--listen", "ftp://127.0.0.1")]
     [InlineData("--listen: ", "sample", "endpoint", "--listen", "http://192.0.2.1:9000")]
     [InlineData("--url is not an HTTP URL", "cluster", "show", "--url", "node-1")]
-    [Trait("Category", "Gate")]
     public async Task A_wrong_option_is_named(string fault, params string[] command)
     {
         var (code, _, error) = await CommandRunner.RunAsync(command);
@@ -72,7 +71,6 @@ public sealed class SampleCommandTests
     [InlineData("--count has an invalid value; use 0 or more", "sample", "sender", "--contact-point", "a:1", "--count", "many")]
     [InlineData("--every has an invalid value; use a duration", "sample", "sender", "--contact-point", "a:1", "--every", "soon")]
     [InlineData("--fail-every has an invalid value", "sample", "endpoint", "--fail-every", "x")]
-    [Trait("Category", "Gate")]
     public async Task Invalid_option_value_is_reported_with_the_expected_form(string fault, params string[] command)
     {
         var (code, _, error) = await CommandRunner.RunAsync(command);

@@ -6,10 +6,10 @@ using Xunit.Abstractions;
 namespace Webhook.Tests.Clustering;
 
 [Collection(nameof(SharedCluster))]
-[Trait("Category", "Gate")]
 public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Node_that_was_downed_while_paused_exits_on_resume_and_loses_no_events()
     {
         await using var cluster = await ThreeNodes.TakeAsync(trio);

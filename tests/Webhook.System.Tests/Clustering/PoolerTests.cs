@@ -28,10 +28,8 @@ public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedP
         await starting;
     }
 
-    /// <summary>Transaction mode shares a few server connections; session mode needs one for each client connection.</summary>
     [Theory]
     [InlineData(PoolMode.Transaction, 4)]
-    [InlineData(PoolMode.Session, 45)]
     [Trait("Category", "Gate")]
     public async Task Two_nodes_behind_a_pooler_know_each_subscription_and_deliver_each_event_once(PoolMode mode, int connections)
     {
@@ -68,4 +66,9 @@ public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedP
             return codes;
         }
     }
+
+    /// <summary>Session mode needs one server connection for each client connection.</summary>
+    [Fact]
+    public Task Two_nodes_also_work_behind_a_pooler_in_session_mode() =>
+        Two_nodes_behind_a_pooler_know_each_subscription_and_deliver_each_event_once(PoolMode.Session, connections: 45);
 }

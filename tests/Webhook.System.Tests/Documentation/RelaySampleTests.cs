@@ -122,7 +122,6 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
     [InlineData("postgres")]
     [InlineData("mysql2")]
     [InlineData("sqlite")]
-    [Trait("Category", "Gate")]
     public async Task Each_sample_delivers_its_committed_lesson_with_the_name_intact(string scheme)
     {
         using var folder = new TempFolder();

@@ -3,7 +3,6 @@ using System.Xml.Linq;
 
 namespace Webhook.Tests.Packaging;
 
-[Trait("Category", "Gate")]
 public sealed class SenderPackageTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -13,6 +12,7 @@ public sealed class SenderPackageTests : IDisposable
     [Theory]
     [InlineData("Webhook.Messages", "Akka.Cluster.Tools", "Microsoft.Extensions.Logging.Abstractions", "Newtonsoft.Json")]
     [InlineData("Webhook.Outbox", "Microsoft.Extensions.Hosting.Abstractions", "Webhook.Messages")]
+    [Trait("Category", "Gate")]
     public async Task A_library_for_senders_packs_with_its_documentation_and_depends_on_little(string name, params string[] needed)
     {
         var (code, output, error) = await CommandRunner.RunProgramAsync(

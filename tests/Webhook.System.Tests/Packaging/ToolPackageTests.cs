@@ -3,7 +3,6 @@ using Webhook.Harness.Nodes;
 namespace Webhook.Tests.Packaging;
 
 /// <summary>The command <c>webhook</c> as operators install it.</summary>
-[Trait("Category", "Gate")]
 public sealed class ToolPackageTests : IDisposable
 {
     private readonly TempFolder _folder = new();

@@ -23,7 +23,6 @@ public sealed class SqliteRewriteTests
     private static readonly TimeSpan RewriteTime = TimeSpan.FromSeconds(15);
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Rewrite_of_15_seconds_delays_receipts_but_restarts_no_shard()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

@@ -7,7 +7,6 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Released;
 
-[Trait("Category", "Gate")]
 public sealed class RedactionTests
 {
     [Fact]

@@ -31,10 +31,16 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [EachReleased("sqlite")]
-    [EachReleased("postgresql")]
+    [EachReleased("sqlite", Take = Releases.OldestAndNewest)]
+    [EachReleased("postgresql", Take = Releases.OldestAndNewest)]
     [Trait("Category", "Gate")]
     public Task Released_database_opens_intact(string version, string database) => AssertIntactAsync(version, database);
+
+    [Theory]
+    [EachReleased("sqlite", Take = Releases.InBetween)]
+    [EachReleased("postgresql", Take = Releases.InBetween)]
+    public Task Database_of_any_other_release_opens_intact(string version, string database) =>
+        AssertIntactAsync(version, database);
 
     [Theory]
     [MemberData(nameof(Copies))]

@@ -7,7 +7,6 @@ using Webhook.Tests.Outbox;
 
 namespace Webhook.Tests.Released;
 
-[Trait("Category", "Gate")]
 public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<SharedNode>, IDisposable
 {
     private static readonly string[] EventIds = [.. Enumerable.Range(1, 20).Select(i => $"event-{i}")];
@@ -18,7 +17,8 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [EachReleased(Since = "0.5.0")]
+    [EachReleased(Since = "0.5.0", Take = Releases.OldestAndNewest)]
+    [Trait("Category", "Gate")]
     public async Task Current_outbox_sends_the_events_that_a_released_outbox_stored(string version)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -38,7 +38,8 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
     }
 
     [Theory]
-    [EachReleased(Since = "0.5.0")]
+    [EachReleased(Since = "0.5.0", Take = Releases.OldestAndNewest)]
+    [Trait("Category", "Gate")]
     public async Task Released_outbox_sends_the_events_that_the_current_outbox_kept_and_queued_again(string version)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -58,6 +59,16 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
         await using var service = await ReleasedSender.StartOutboxAsync(version, _folder.File, shared.Node.Address);
         await AssertDeliveredAsync(endpoint);
     }
+
+    [Theory]
+    [EachReleased(Since = "0.5.0", Take = Releases.InBetween)]
+    public Task Current_outbox_sends_the_events_of_any_other_release(string version) =>
+        Current_outbox_sends_the_events_that_a_released_outbox_stored(version);
+
+    [Theory]
+    [EachReleased(Since = "0.5.0", Take = Releases.InBetween)]
+    public Task Any_other_release_sends_the_events_of_the_current_outbox(string version) =>
+        Released_outbox_sends_the_events_that_the_current_outbox_kept_and_queued_again(version);
 
     private async Task CommitEventsAsync(ReleasedSender service)
     {

@@ -3,11 +3,11 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Released;
 
-[Trait("Category", "Gate")]
 public sealed class ReleasedSenderTests
 {
     [Theory]
-    [EachReleased]
+    [EachReleased(Take = Releases.OldestAndNewest)]
+    [Trait("Category", "Gate")]
     public async Task A_program_built_with_a_released_package_hands_events_over_to_todays_node(string version)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -26,4 +26,9 @@ public sealed class ReleasedSenderTests
         await Eventually.TrueAsync(() => endpoint.Distinct == 201, "every event arrives");
         Assert.All(endpoint.All, post => Assert.Equal(LessonPayload.Render(Lessons.Sample("customer-1", post.WebhookId)), post.Body));
     }
+
+    [Theory]
+    [EachReleased(Take = Releases.InBetween)]
+    public Task A_program_built_with_any_other_release_sends_events_too(string version) =>
+        A_program_built_with_a_released_package_hands_events_over_to_todays_node(version);
 }

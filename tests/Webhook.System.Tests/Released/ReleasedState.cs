@@ -116,6 +116,25 @@ internal sealed class EachReleasedAttribute(params object[] others) : DataAttrib
     /// <summary>The first version that has the feature under test.</summary>
     public string Since { get; set; } = "0.0";
 
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
-        ReleasedState.Versions.Where(version => Version.Parse(version) >= Version.Parse(Since)).Select(version => (object[])[version, .. others]);
+    public Releases Take { get; set; }
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod)
+    {
+        var all = ReleasedState.Versions.Where(version => Version.Parse(version) >= Version.Parse(Since)).ToList();
+        var taken = Take switch
+        {
+            Releases.OldestAndNewest => [all[0], all[^1]],
+            Releases.InBetween => all[1..^1],
+            _ => all,
+        };
+        return taken.Select(version => (object[])[version, .. others]);
+    }
+}
+
+/// <summary>Splits a slow theory, so that the gate runs only the oldest and the newest version.</summary>
+internal enum Releases
+{
+    All,
+    OldestAndNewest,
+    InBetween,
 }

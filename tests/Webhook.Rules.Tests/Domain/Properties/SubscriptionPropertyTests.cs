@@ -6,7 +6,6 @@ namespace Webhook.Tests.Domain.Properties;
 /// Checks the rules against random sequences of commands, outcomes, late confirmations, crashes and clock jumps.
 /// </summary>
 [HasSystemTests]
-[Trait("Category", "Gate")]
 public class SubscriptionPropertyTests
 {
     private static readonly Gen<Step[]> Steps =
@@ -23,6 +22,7 @@ public class SubscriptionPropertyTests
 
     [Fact]
     [SystemTest]
+    [Trait("Category", "Gate")]
     public void All_rules_hold_with_concurrency() => Sample(Gen.Int[2, 5], jumps: false, times: 500);
 
     [Fact]
@@ -31,6 +31,7 @@ public class SubscriptionPropertyTests
 
     [Fact]
     [SystemTest]
+    [Trait("Category", "Gate")]
     public void Sending_ends_if_the_endpoint_never_recovers()
     {
         End[] errors =

@@ -3,7 +3,6 @@ using Webhook.Harness.Databases;
 namespace Webhook.Tests.Api.Description;
 
 /// <summary>A client that openapi-typescript generates from <c>/openapi/v1.json</c> with its own defaults.</summary>
-[Trait("Category", "Gate")]
 public sealed class TypeScriptClientTests(KeyedNode keyed) : IClassFixture<KeyedNode>
 {
     private static readonly string Packages = Repository.PathOf("tests", "typescript");

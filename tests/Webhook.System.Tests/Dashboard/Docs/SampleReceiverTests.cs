@@ -12,7 +12,6 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
     [InlineData("Node.js")]
     [InlineData("Python")]
     [InlineData("PHP")]
-    [InlineData("C#")]
     [Trait("Category", "Gate")]
     public async Task Each_sample_accepts_valid_signatures_even_during_rotation_and_refuses_forged_ones(string language)
     {
@@ -32,6 +31,11 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
         Assert.Equal("Delivered", await TestAsync(receiver, OtherSecret));
         Assert.Equal("Failed", await TestAsync(receiver, "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="));
     }
+
+    /// <summary>This sample has to be built first, which is too slow for the gate.</summary>
+    [Fact]
+    public Task The_CSharp_sample_checks_signatures_too() =>
+        Each_sample_accepts_valid_signatures_even_during_rotation_and_refuses_forged_ones("C#");
 
     [Theory]
     [InlineData("Node.js", "node", "await Promise.reject(new Error('Storage is down'));")]

@@ -50,6 +50,7 @@ internal sealed class LongestFirst(
         nameof(Persistence.MySqlTests), nameof(Persistence.NodeReadsTests), nameof(Subscriptions.Learners.LearnerErasureTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
         nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
+        nameof(Hosting.DatabaseCopyTests), nameof(Subscriptions.FailoverRepairTests),
     ];
 
     protected override async Task<RunSummary> RunTestCollectionsAsync(IMessageBus messages, CancellationTokenSource cancellation)

@@ -11,6 +11,7 @@ public sealed class ConfirmationTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Cancel_shows_the_event_counts_and_requires_confirmation()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);

@@ -73,6 +73,26 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Recovery_delivers_no_event_because_its_URL_may_be_outdated()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        var delivering = node.Setup;
+        node.Setup = delivering with { Settings = ["--Webhook:Delivery:Enabled=false"] };
+        await node.StartAsync(health: "Degraded");
+        await node.CreateSubscriptionAsync("a", endpoint.Url);
+        await node.HandOverUntilAcceptedAsync("a", "event-1");
+        await node.StopAsync();
+        node.Setup = delivering;
+
+        await node.RunAsync(0, "recover");
+
+        Assert.Empty(endpoint.All);
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
     public async Task Lost_keys_stop_a_recovery_until_the_operator_accepts_that_the_subscriptions_with_secrets_are_paused()
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
@@ -122,6 +142,7 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_missing_database_is_not_created()
     {
         var (code, _, error) = await CommandRunner.RunAsync("database", "recover", $"--Webhook:Persistence:ConnectionString=Data Source={_folder.File}");

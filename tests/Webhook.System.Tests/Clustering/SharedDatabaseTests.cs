@@ -11,6 +11,7 @@ namespace Webhook.Tests.Clustering;
 public sealed class SharedDatabaseTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_node_on_a_copy_bootstraps_its_own_cluster_instead_of_joining_the_copied_members()
     {
         await using var production = SeedNodeOn(await postgres.NewDatabaseAsync());
@@ -24,6 +25,7 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IClassFixture
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_seed_node_on_an_empty_database_stays_out_and_rejects_no_event_for_good_until_the_other_cluster_stops()
     {
         await using var production = SeedNodeOn(await postgres.NewDatabaseAsync());

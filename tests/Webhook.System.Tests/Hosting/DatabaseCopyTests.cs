@@ -8,6 +8,7 @@ using Webhook.Tests.Released;
 
 namespace Webhook.Tests.Hosting;
 
+[Trait("Category", "Gate")]
 public sealed class DatabaseCopyTests : IDisposable
 {
     private readonly TempFolder _source = new();
@@ -122,7 +123,6 @@ public sealed class DatabaseCopyTests : IDisposable
     [InlineData("INSERT INTO webhook_members (address, seen_at) VALUES ('a', 1)", "webhook_members")]
     [InlineData("INSERT INTO webhook_keys VALUES ('key', '<key />', 1)", "webhook_keys")]
     [InlineData("INSERT INTO snapshot VALUES ('a', 1, 1, '')", "snapshot")]
-    [Trait("Category", "Gate")]
     public async Task Target_with_data_or_members_is_left_alone(string sql, string table)
     {
         await using var target = await StoredNode.CreateAsync(DatabaseProvider.PostgreSql);
@@ -140,7 +140,6 @@ public sealed class DatabaseCopyTests : IDisposable
     [InlineData("CREATE TABLE webhook_future (id int)", "webhook_future")]
     [InlineData("ALTER TABLE webhook_audit ADD future int", "column")]
     [InlineData("UPDATE journal SET manifest = 'zz' WHERE persistence_id = 'subscription-waiting'", "damaged")]
-    [Trait("Category", "Gate")]
     public async Task Source_that_cannot_be_copied_intact_is_refused(string sql, string word)
     {
         await ChangeSourceAsync(sql);

@@ -99,6 +99,7 @@ public sealed class DatabaseRepairTests
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
+    [Trait("Category", "Gate")]
     public async Task Only_a_damaged_subscription_can_be_removed_and_a_running_node_can_then_create_it_again(string provider)
     {
         await using var node = await StoredNode.CreateAsync(provider);

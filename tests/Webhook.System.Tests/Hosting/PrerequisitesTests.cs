@@ -115,6 +115,7 @@ public sealed class PrerequisitesTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Gate")]
     public async Task A_node_without_its_keys_folder_stays_out_until_the_folder_is_restored_or_a_key_is_added(bool isRestored)
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);

@@ -18,6 +18,7 @@ public sealed partial class ReverseProxyTests
     [InlineData("/v1/outboxes/lessons/checkpoint")]
     [InlineData("/webhooks/v1/events")]
     [InlineData("/webhooks/v1/subscriptions/customer-1/events")]
+    [Trait("Category", "Gate")]
     public async Task Sender_leaves_a_node_that_is_not_ready(string path)
     {
         await using var first = await StubNode.StartAsync();

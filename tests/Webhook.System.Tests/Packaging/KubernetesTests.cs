@@ -23,6 +23,7 @@ public sealed class KubernetesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Node_settings_are_valid_and_every_pod_is_a_seed_node()
     {
         for (var ordinal = 0; ordinal < Nodes.Spec.Replicas; ordinal++)
@@ -40,6 +41,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Only_nodes_and_senders_reach_remoting()
     {
         var policy = Assert.Single(Objects.OfType<V1NetworkPolicy>()).Spec;
@@ -52,6 +54,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Unready_nodes_are_discoverable_but_get_no_HTTP_traffic()
     {
         var services = Objects.OfType<V1Service>().ToDictionary(s => s.Metadata.Name);
@@ -76,6 +79,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Probes_use_the_health_endpoints()
     {
         Assert.Equal("/healthz/live", PathOf(Node.StartupProbe));

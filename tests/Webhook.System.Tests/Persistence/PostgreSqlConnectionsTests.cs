@@ -63,6 +63,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     [InlineData("local", "on")]
     [InlineData("remote_write", "on")]
     [InlineData("remote_apply", "remote_apply")]
+    [Trait("Category", "Gate")]
     public async Task Every_write_commits_synchronously_even_if_the_setting_changes_in_an_open_session(string setting, string expected)
     {
         var database = Open("Maximum Pool Size=1");

@@ -65,6 +65,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task No_write_succeeds_without_the_synchronous_standby_whatever_the_server_defaults_to()
     {
         var keys = new DatabaseKeyRepository(Open(NodeDatabase.PostgreSql($"{_server.ConnectionString};Command Timeout=1")), _ => null);

@@ -52,6 +52,7 @@ public sealed class TimelineGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task A_pooler_that_switches_to_the_old_primary_is_noticed_on_connections_that_stay_open()
     {
         using var pools = PostgresPools.Keep();
@@ -66,6 +67,7 @@ public sealed class TimelineGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Connections_to_the_old_primary_are_not_pooled_so_that_a_single_host_name_is_resolved_again()
     {
         const string query = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'guarded'";
@@ -75,7 +77,9 @@ public sealed class TimelineGuardTests : IAsyncLifetime
         await InsertAsync(database, 1);
 
         await _first.SwapDataAsync(_second);
-        await AssertFencedAsync(() => InsertAsync(database, 2));
+        await Task.WhenAll(AssertFencedAsync(() => InsertAsync(database, 2)), AssertFencedAsync(() => ReadAsync(database)));
+        Assert.True(database.IsRefusingOlderTimeline);
+
         var observer = Open(_first.ConnectionString);
         await Eventually.TrueAsync(
             async () => await observer.ReadAsync(connection => connection.ExecuteAsync<long>(query)) == 0,

@@ -2,6 +2,7 @@ using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Clustering;
 using Webhook.Domain;
 using Webhook.Messages;
 using Webhook.Persistence;
@@ -9,12 +10,12 @@ using Webhook.Tests.Domain;
 
 namespace Webhook.Tests.Subscriptions;
 
+[Trait("Category", "Gate")]
 public sealed class FailoverRepairTests
 {
     private const string Id = TestSubscription.Id;
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task A_running_subscription_restores_its_records_when_the_heartbeat_shows_a_loss()
     {
         await using var node = await ApiNode.StartAsync();
@@ -35,6 +36,38 @@ public sealed class FailoverRepairTests
         await Eventually.TrueAsync(() => stopped is { Rounds.Current: 1, IsRepairing: false }, "the repair has ended");
 
         Task<long> ReadAsync(string query) => database.ReadAsync(connection => connection.ExecuteAsync<long>(query));
+    }
+
+    /// <summary>A standby that lagged by under a second can have the last heartbeat, and still lack records.</summary>
+    [Fact]
+    public async Task A_running_subscription_restores_its_records_when_the_heartbeat_reaches_another_server()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await CreatePausedAsync(node);
+        await using var connection = node.Services.GetRequiredService<Database>().Connect();
+        var records = $"journal WHERE persistence_id = 'subscription-{Id}'";
+        await connection.ExecuteAsync($"DELETE FROM {records}");
+
+        node.Services.GetRequiredService<HeartbeatEvidence>().Writing(new ServerIdentity("former"), CancellationToken.None);
+
+        await Eventually.TrueAsync(
+            async () => await connection.ExecuteAsync<long>($"SELECT count(*) FROM {records}") > 0, "the records are back");
+    }
+
+    /// <summary>Otherwise an outbox that asks another node would not resend its events.</summary>
+    [Fact]
+    public async Task A_node_that_finds_a_loss_replaces_the_epoch_without_a_checkpoint_request()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await using var connection = node.Services.GetRequiredService<Database>().Connect();
+        var before = await ReadEpochAsync();
+
+        var now = DateTimeOffset.UtcNow;
+        node.Services.GetRequiredService<DatabaseLosses>().Report(new DatabaseLoss(now.AddMinutes(-1), now, IsExact: true));
+
+        await Eventually.TrueAsync(async () => await ReadEpochAsync() != before, "the epoch is replaced");
+
+        Task<string> ReadEpochAsync() => connection.ExecuteAsync<string>("SELECT epoch FROM webhook_epoch");
     }
 
     [Fact]

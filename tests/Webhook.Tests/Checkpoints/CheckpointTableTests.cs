@@ -13,6 +13,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Checkpoints;
 
 [HasSystemTests]
+[Trait("Category", "Gate")]
 public sealed class CheckpointTableTests : IDisposable
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 1, 12, 0, 0, 250, TimeSpan.Zero);

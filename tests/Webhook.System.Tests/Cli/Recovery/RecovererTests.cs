@@ -29,6 +29,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Every_change_is_repeated_and_only_doubtful_subscriptions_are_paused_wherever_earlier_runs_were_interrupted()
     {
         await using var node = await RestoreAsync();

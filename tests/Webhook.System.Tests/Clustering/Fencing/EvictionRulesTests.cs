@@ -38,6 +38,7 @@ public sealed class EvictionRulesTests
         AssertNoViolation(nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost() =>
         AssertNoViolation(nameof(Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost));
 
@@ -59,6 +60,7 @@ public sealed class EvictionRulesTests
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public void No_node_downs_itself_with_a_record_that_the_live_primary_lacks() =>
         AssertNoViolation(nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks));
 

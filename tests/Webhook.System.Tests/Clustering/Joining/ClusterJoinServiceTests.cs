@@ -12,6 +12,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Clustering;
 
 [SuppressMessage("Design", "CA1001", Justification = "Disposed by DisposeAsync.")]
+[Trait("Category", "Gate")]
 public sealed class ClusterJoinServiceTests : IAsyncLifetime
 {
     // Sorts after every loopback address, so that the cluster sizes decide.
@@ -63,7 +64,6 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Member_of_the_smaller_cluster_shuts_down_in_a_split_brain()
     {
         await JoinAsync();
@@ -77,7 +77,6 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Member_of_the_larger_cluster_logs_the_split_brain_and_keeps_running()
     {
         await JoinAsync();
@@ -87,7 +86,6 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Last_heartbeats_of_removed_members_are_no_second_cluster()
     {
         await JoinAsync();
@@ -110,7 +108,6 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Member_that_was_replaced_by_another_process_shuts_down()
     {
         await JoinAsync();
@@ -121,7 +118,6 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Heartbeat_that_takes_longer_than_the_lease_does_not_open_the_write_gate()
     {
         await JoinAsync();
@@ -149,7 +145,6 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task Silent_member_is_not_evicted_before_the_configured_StableAfter()
     {
         var stableAfter = TimeSpan.FromMinutes(1);
@@ -163,6 +158,59 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         await UntilAsync(() => _tracker.FindMembersToDown().Contains(silent), "the member is marked");
 
         Assert.InRange(_clock.GetElapsedTime(failedAt), stableAfter, TimeSpan.MaxValue);
+    }
+
+    [Theory]
+    [InlineData(false, false, true)]
+    [InlineData(true, false, false)]
+    [InlineData(false, true, false)]
+    public async Task Member_without_a_database_leaves_only_if_it_cannot_hold_the_only_copy_of_events(
+        bool hasWritten, bool isRepairing, bool leaves)
+    {
+        Cluster.Join(Cluster.SelfAddress);
+        await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "the node is a member");
+        if (hasWritten)
+        {
+            await _database.WriteGate.PassAsync();
+        }
+
+        // The peer can write, but gives no proof that the database has this node's records.
+        var peer = new NodeReport(0, [], [], [], [], [], 0, 0, 0, []) { HeartbeatsCommittedFor = 3600 };
+        var rounds = 0;
+        var watchdog = new HeartbeatWatchdog(
+            AskPeersAsync, () => isRepairing, new ClusterOptions(), _database, _tracker, new HeartbeatEvidence(), _clock,
+            _logging.CreateLogger<HeartbeatWatchdog>());
+        using var stopping = new CancellationTokenSource();
+        var watching = watchdog.RunAsync(Cluster, stopping.Token);
+
+        // Rounds are at least a second apart.
+        var enough = 2 * EvictionRules.DatabaseGracePeriod.TotalSeconds;
+        await UntilAsync(() => watching.IsCompleted || Volatile.Read(ref rounds) > enough, "the grace period has passed");
+
+        Assert.Equal(leaves, watching.IsCompleted);
+        Assert.Equal(leaves, !_database.WriteGate.IsOpen);
+        await stopping.CancelAsync();
+
+        Task<IReadOnlyDictionary<string, NodeReport>> AskPeersAsync()
+        {
+            Interlocked.Increment(ref rounds);
+            return Task.FromResult<IReadOnlyDictionary<string, NodeReport>>(new Dictionary<string, NodeReport> { [B] = peer });
+        }
+    }
+
+    [Fact]
+    public async Task Bootstrap_replaces_the_epoch_because_the_database_may_have_been_restored()
+    {
+        var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
+        var epochs = new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask);
+        var before = await ReadEpochAsync();
+
+        await JoinAsync();
+        await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "the node has bootstrapped a cluster");
+
+        Assert.NotEqual(before, await ReadEpochAsync());
+
+        Task<string> ReadEpochAsync() => epochs.RunAsync((_, epoch) => Task.FromResult(epoch), CancellationToken.None);
     }
 
     [Fact]
@@ -181,7 +229,6 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Category", "Gate")]
     public async Task Node_bootstraps_once_and_keeps_its_claim_while_Akka_is_slow_to_join(bool databaseCheckFails)
     {
         var daemon = await FindClusterDaemonAsync();

@@ -8,6 +8,7 @@ namespace Webhook.Tests.Domain.Properties;
 /// Runs one subscription on three nodes through random failovers, stops, shard moves, snapshots and late writes. The model knows
 /// each record's true ancestors, whereas <see cref="RepairRules"/> sees only what a node can see.
 /// </summary>
+[Trait("Category", "Gate")]
 public sealed class RepairPropertyTests
 {
     [Fact]

@@ -5,7 +5,6 @@ using Webhook.Tests.Delivery.Transformations;
 
 namespace Webhook.Tests.Released;
 
-[Trait("Category", "Gate")]
 public sealed class ExpressionTests
 {
     private delegate dynamic Transform(string expression, ReadOnlyMemory<byte> payload, string? eventId, bool isTest, string id);

@@ -43,7 +43,6 @@ public sealed class RecoveryErasureTests
     }
 
     [Fact]
-    [Trait("Category", "Gate")]
     public async Task A_learner_who_has_only_rejections_is_erased()
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);

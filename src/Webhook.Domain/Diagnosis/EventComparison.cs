@@ -6,7 +6,7 @@ using System.Text.Json.Serialization;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Finds traits that refused events share and no accepted event has. These are only correlations: the endpoint's owner knows the
+/// Finds traits that refused events share and no delivered event has. These are only correlations: the endpoint's owner knows the
 /// actual reason.
 /// </summary>
 public static class EventComparison
@@ -23,7 +23,7 @@ public static class EventComparison
 
     /// <summary>Returns the differences that are unlikely to be chance, strongest first.</summary>
     /// <param name="refused">Payloads that the endpoint refused.</param>
-    /// <param name="accepted">Payloads that the endpoint accepted.</param>
+    /// <param name="accepted">Payloads that were delivered.</param>
     /// <param name="called">The adjective for the refused events in the resulting sentences.</param>
     /// <param name="outage">
     /// Payloads that got the same response as the refused events, with no delivery since. The endpoint may be refusing
@@ -135,13 +135,13 @@ public static class EventComparison
     /// <summary>A property that a field has in some events.</summary>
     /// <param name="Kind">The kind of difference.</param>
     /// <param name="IsIn">Tests a field's value, which is null if the field is missing.</param>
-    /// <param name="Compared">The number of accepted events that could have had the trait.</param>
+    /// <param name="Compared">The number of delivered events that could have had the trait.</param>
     /// <param name="MaxChance">The significance threshold, which is stricter for traits that vary a lot anyway.</param>
     /// <param name="Has">The phrase that precedes the field's name in the description.</param>
     private sealed record Trait(
         DifferenceKind Kind, Func<FieldValue?, bool> IsIn, int Compared, double MaxChance, string Has);
 
-    /// <summary>One field's values in all refused and accepted events.</summary>
+    /// <summary>One field's values in all refused and delivered events.</summary>
     private sealed record ComparedField(
         string Name, IReadOnlyList<FieldValue?> Refused, IReadOnlyList<FieldValue?> Accepted, IReadOnlyList<FieldValue?> Outage)
     {
@@ -149,7 +149,7 @@ public static class EventComparison
         private const double Unlikely = 0.05;
         private const double VeryUnlikely = 0.005;
 
-        /// <summary>The number of accepted events with a non-empty value.</summary>
+        /// <summary>The number of delivered events with a non-empty value.</summary>
         private int Present => Accepted.Count(value => value is { IsEmpty: false });
 
         public IEnumerable<Trait> Traits
@@ -283,7 +283,7 @@ public static class EventComparison
     }
 }
 
-/// <summary>A trait that refused events share and no accepted event has.</summary>
+/// <summary>A trait that refused events share and no delivered event has.</summary>
 /// <param name="Kind">The kind of difference.</param>
 /// <param name="Field">The field's path, in JMESPath syntax.</param>
 /// <param name="Events">How many of the compared refused events have the trait.</param>
@@ -295,7 +295,7 @@ public sealed record EventDifference(
     public string Text => $"{Observation}{Field}.";
 }
 
-/// <summary>How refused events differ from accepted events, from strongest to weakest evidence.</summary>
+/// <summary>How refused events differ from delivered events, from strongest to weakest evidence.</summary>
 public enum DifferenceKind
 {
     /// <summary>The field is missing.</summary>
@@ -310,12 +310,12 @@ public enum DifferenceKind
     /// <summary>The field has a different JSON type.</summary>
     Type,
 
-    /// <summary>The field contains characters that accepted events do not.</summary>
+    /// <summary>The field contains characters that delivered events do not.</summary>
     Characters,
 
     /// <summary>The field's value is longer.</summary>
     Longer,
 
-    /// <summary>The refused events share a value that no accepted event has.</summary>
+    /// <summary>The refused events share a value that no delivered event has.</summary>
     Value,
 }

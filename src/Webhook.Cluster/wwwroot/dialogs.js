@@ -36,8 +36,14 @@
     history.pushState({ ...history.state, dialog: true }, '');
   }).observe(document.body, { subtree: true, childList: true });
 
+  // The Back button's menu can skip several entries. Only the Navigation API says how many.
+  let previousEntry;
+  window.navigation?.addEventListener('currententrychange', ({ from }) => { previousEntry = from; });
+
   addEventListener('popstate', event => {
-    const isBack = !event.state?.dialog && copied === nameOf(event.state);
+    const isGuarded = !!document.querySelector('[data-dismiss]');
+    const leavesForm = isGuarded && copied && previousEntry && !isReturningToDialog;
+    const isBack = leavesForm || (!event.state?.dialog && copied === nameOf(event.state));
     copied = event.state?.dialog ? nameOf(event.state) : null;
     hasInteracted = false;
     // Hide these popstate events from Blazor, because the URL has not changed.
@@ -51,8 +57,8 @@
     }
 
     // A guarded form may stay open, and then needs its entry for the next Back. A new entry would be skipped, as above.
-    isReturningToDialog = !!document.querySelector('[data-dismiss]');
-    if (isReturningToDialog) history.forward();
+    isReturningToDialog = isGuarded;
+    if (isGuarded) history.go(previousEntry ? previousEntry.index - navigation.currentEntry.index : 1);
     pressEscape(dialogs[dialogs.length - 1]);
   });
 })();

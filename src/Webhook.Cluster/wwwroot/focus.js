@@ -81,6 +81,8 @@ window.focusError = (formId, text) => {
 
   new MutationObserver(() => {
     if (warnings[0] === shown) return;
+    // A question that took the focus gives it back.
+    if (shown?.querySelector('[data-autofocus]') && !shown.isConnected) field?.focus({ preventScroll: true });
     shown = warnings[0];
     if (!shown || !field) return;
     // A text area can be taller than the remaining space, and its text is at the top.

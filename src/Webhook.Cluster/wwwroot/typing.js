@@ -7,9 +7,10 @@
     return !!dialog && !dialog.contains(element) && !!element.closest('main, header, .mud-dialog, .mud-popover');
   };
 
-  // Enter in a form clicks its submit button. The field keeps the focus, but the user has finished with it.
+  // Enter in a form clicks its submit button. After that, or after Escape, the user has finished with the focused field.
   let hasFinished = false;
   addEventListener('click', ({ target }) => { hasFinished = !!target.closest('button, a'); }, true);
+  addEventListener('keydown', ({ key }) => { hasFinished ||= key === 'Escape'; }, true);
   for (const type of ['input', 'focusin']) addEventListener(type, () => { hasFinished = false; }, true);
 
   window.isTyping = () => !hasFinished && document.activeElement.matches(':read-write');

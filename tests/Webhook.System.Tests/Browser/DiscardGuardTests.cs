@@ -82,6 +82,40 @@ public sealed class DiscardGuardTests(DashboardCluster cluster, Chromium chromiu
     }
 
     [Fact]
+    public async Task Enter_at_the_question_returns_to_the_field_and_saves_nothing()
+    {
+        await Customers.CreateAsync("guarded-5", Endpoint.UrlOf("well"));
+        await OpenSettingsAsync("guarded-5");
+        await Window.Labelled("Authorization header").FillAsync("Bearer half");
+        await PressAsync("Escape");
+        await Expect(Window.By(AriaRole.Button, "Keep editing")).ToBeFocusedAsync();
+
+        await PressAsync("Enter");
+
+        await Expect(Window.Labelled("Authorization header")).ToBeFocusedAsync();
+        Assert.False((await Customers.ViewAsync("guarded-5")).GetProperty("authorization_set").GetBoolean());
+    }
+
+    [Fact]
+    public async Task Going_back_by_several_pages_asks_too()
+    {
+        await Customers.CreateAsync("guarded-6", Endpoint.UrlOf("well"));
+        await Window.SignInAsync(DashboardCluster.Key);
+        await Window.By(AriaRole.Navigation, "Main").GetByText("Subscriptions").ClickAsync();
+        await Window.OpenDialogAsync("New subscription");
+        await Window.Labelled("ID").FillAsync("half");
+
+        await Window.Page.EvaluateAsync("history.go(-2)");
+
+        await KeepEditingAsync();
+        await Expect(Window.Labelled("ID")).ToHaveValueAsync("half");
+        Assert.EndsWith("/subscriptions", Window.Page.Url, StringComparison.Ordinal);
+        await Window.LeaveDialogAsync("Cancel");
+        await Window.Page.GoBackAsync();
+        await Window.By(AriaRole.Heading, "Overview").WaitForAsync();
+    }
+
+    [Fact]
     public async Task Text_that_is_too_long_to_send_counts_as_an_edit()
     {
         await Customers.CreateAsync("guarded-3", Endpoint.UrlOf("well"));

@@ -150,7 +150,8 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await OpenAsync(id);
         string DaysAgo(int days) => FormattableString.Invariant($"{DateTime.UtcNow.AddHours(offset).AddDays(-days):yyyy-MM-dd}");
 
-        foreach (var (preset, first, last, events) in new[] { ("Yesterday", 1, 1, 0), ("Today", 0, 0, 2), ("Last 7 days", 6, 0, 2) })
+        foreach (var (preset, first, last, events) in
+            new[] { ("Yesterday", 1, 1, 0), ("Today", 0, 0, 2), ("Last 7 days", 6, 0, 2) })
         {
             await Window.Page.Locator(".dropdown summary").ClickAsync();
             await Window.By(AriaRole.Link, preset).ClickAsync();

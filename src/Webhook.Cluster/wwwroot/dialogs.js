@@ -46,7 +46,7 @@
     const isBack = leavesForm || (!event.state?.dialog && copied === nameOf(event.state));
     copied = event.state?.dialog ? nameOf(event.state) : null;
     hasInteracted = false;
-    // Hide these popstate events from Blazor, because the URL has not changed.
+    // Hide these popstate events from Blazor, because the page stays the same.
     if (isBack || (isReturningToDialog && copied)) event.stopImmediatePropagation();
     isReturningToDialog = false;
     if (!isBack) return;

@@ -137,6 +137,8 @@ public sealed class DiscardGuardTests(DashboardCluster cluster, Chromium chromiu
         await Window.Labelled("Preview with").ClickAsync();
         await Expect(Window.Page.Locator("select:open")).ToHaveCountAsync(1);
 
+        // Chromium's list keeps the key from the page, but another browser may pass it on.
+        await Window.Labelled("Preview with").DispatchEventAsync("keydown", new { key = "Escape" });
         await PressAsync("Escape");
 
         await Expect(Window.Page.Locator("select:open")).ToHaveCountAsync(0);

@@ -136,6 +136,29 @@ public sealed class OutcomeTests
         Assert.Equal(TimeSpan.FromSeconds(60), ResponseReader.RetryAfter(response, now.AddSeconds(3)));
     }
 
+    /// <summary>uvicorn and Apache set <c>Date</c> when the request arrives, here ten seconds before the response.</summary>
+    [Theory]
+    [InlineData(422, "60", 0, false)]
+    [InlineData(422, "60", 2, false)]
+    [InlineData(422, "Thu, 25 Feb 2021 14:01:00 GMT", 0, false)]
+    [InlineData(422, "60", 3, true)]
+    [InlineData(422, "600", 0, true)]
+    [InlineData(503, "60", 0, true)]
+    public void A_rate_limiters_window_is_also_compared_with_our_clock_if_the_date_is_early(
+        int status, string retryAfter, int secondsInTransit, bool asksForWait)
+    {
+        var sentAt = DateTimeOffset.FromUnixTimeSeconds(1_614_261_600);
+        using var response = new HttpResponseMessage((HttpStatusCode)status);
+        response.Headers.Date = sentAt.AddSeconds(-10);
+        response.Headers.Add("Retry-After", retryAfter);
+        response.Headers.Add("X-RateLimit-Remaining", "999");
+        response.Headers.Add("X-RateLimit-Reset", "1614261660");
+
+        var wait = ResponseReader.RetryAfter(response, sentAt.AddSeconds(secondsInTransit));
+
+        Assert.Equal(asksForWait, wait is not null);
+    }
+
     [Theory]
     [InlineData("")]
     [InlineData("HTTP/1.1 20")]

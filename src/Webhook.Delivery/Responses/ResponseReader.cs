@@ -33,7 +33,8 @@ internal static class ResponseReader
         // A date is relative to the endpoint's clock, which may be skewed.
         var sentAt = response.Headers.Date ?? now;
         var wait = header.Delta ?? header.Date!.Value - sentAt;
-        if (ReportsOnlyWindow(response, waitEnd: (sentAt - DateTimeOffset.UnixEpoch + wait).TotalSeconds))
+        // uvicorn and Apache set Date when the request arrives, so after a slow handler only our clock matches.
+        if (ReportsOnlyWindow(response, sentAt, wait) || ReportsOnlyWindow(response, now, wait))
         {
             return null;
         }
@@ -45,11 +46,11 @@ internal static class ResponseReader
     /// Flask-Limiter and slowapi add the end of their window to every response, even far below the limit. Waiting for it would
     /// let one bad event hold up all others.
     /// </summary>
-    private static bool ReportsOnlyWindow(HttpResponseMessage response, double waitEnd) =>
+    private static bool ReportsOnlyWindow(HttpResponseMessage response, DateTimeOffset start, TimeSpan wait) =>
         (int)response.StatusCode is not (403 or 429 or 503)
         && response.NumberOf("X-RateLimit-Remaining") > 0
         && response.NumberOf("X-RateLimit-Reset") is { } reset
-        && Math.Abs(reset - waitEnd) <= ResetToleranceSeconds;
+        && Math.Abs(reset - (start - DateTimeOffset.UnixEpoch + wait).TotalSeconds) <= ResetToleranceSeconds;
 
     private static double? NumberOf(this HttpResponseMessage response, string header) =>
         double.TryParse(response.HeaderOf(header), NumberStyles.Float, CultureInfo.InvariantCulture, out var number)

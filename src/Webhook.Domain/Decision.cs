@@ -20,8 +20,14 @@ public sealed record Decision(IReadOnlyList<SubscriptionEvent> Events, CommandRe
 /// <summary>The reply to a command.</summary>
 public abstract record CommandReply
 {
-    /// <summary>Whether the reply says that an earlier command was stored, as the reply to a retry does.</summary>
-    internal bool ConfirmsStoredState => this is View or Direct { Message: Duplicate };
+    /// <summary>
+    /// Whether the reply says that an earlier command was stored, as the reply to a retry does. A retried drop says so by not
+    /// finding its event.
+    /// </summary>
+    internal bool ConfirmsStoredState => this
+        is View
+        or Direct { Message: Duplicate or Replayed }
+        or Direct { Message: CommandRejected { Reason: CommandError.NotFound, Field: "event" } };
 
     /// <summary>A reply whose content is known before the command's records are written.</summary>
     public sealed record Direct(object Message) : CommandReply;

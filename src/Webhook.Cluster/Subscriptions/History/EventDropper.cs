@@ -22,6 +22,11 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
         if (EventReference.ParseNumber(reference) is not null)
         {
             var found = await EventResolver.FindHeldAsync(client, id, reference, cancellation);
+            if (found.Rejection is { Reason: CommandError.NotFound } notFound)
+            {
+                return await ConfirmStateAsync(cancellation) ?? notFound;
+            }
+
             if (found.Value is not { } held)
             {
                 return found;
@@ -56,7 +61,12 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
         }
 
         var parked = reply.Value;
-        var selected = eventIds?.Intersect(parked, StringComparer.Ordinal) ?? parked;
+        var selected = eventIds?.Intersect(parked, StringComparer.Ordinal).ToList() ?? parked;
+        if (selected.Count == 0 && await ConfirmStateAsync(cancellation) is { } unconfirmed)
+        {
+            return unconfirmed;
+        }
+
         return await DropManyAsync(selected, onlyIfParked: true, cancellation);
     }
 
@@ -86,5 +96,15 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
         }
 
         return new EventsDropped(dropped, notFound);
+    }
+
+    /// <summary>
+    /// A query can miss an event because of an earlier drop that the standby has not confirmed. A drop replies only after a
+    /// commit, even for an id that no event has. Returns null once that commit has succeeded.
+    /// </summary>
+    private async Task<CommandRejected?> ConfirmStateAsync(CancellationToken cancellation)
+    {
+        var reply = await client.AskAsync(new DropEvent(id, EventId: ""), cancellation);
+        return reply.Rejection is { Reason: CommandError.NotFound } ? null : reply.Rejection;
     }
 }

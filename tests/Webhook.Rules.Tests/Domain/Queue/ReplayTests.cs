@@ -63,15 +63,15 @@ public class ReplayTests
     }
 
     [Fact]
-    public void A_replay_that_finds_nothing_leaves_no_record_while_the_subscription_is_paused()
+    public void A_replay_that_finds_nothing_changes_nothing_while_the_subscription_is_paused()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.Finish("a", End.Refused);
         subscription.Pause();
-        var records = subscription.Journal.Count;
+        var changes = subscription.Changes.Count;
         subscription.Replay("gone");
-        Assert.Equal(records, subscription.Journal.Count);
+        Assert.Equal(changes, subscription.Changes.Count);
     }
 
     [Fact]

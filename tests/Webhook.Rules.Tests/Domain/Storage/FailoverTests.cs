@@ -95,6 +95,33 @@ public sealed class FailoverTests
         Assert.IsType<SubscriptionStored>(subscription.Answers[^1]);
     }
 
+    [Theory]
+    [InlineData("replay by id")]
+    [InlineData("replay of parked events")]
+    [InlineData("drop")]
+    [InlineData("drop of a parked event")]
+    public void A_retried_action_that_finds_its_work_done_waits_for_a_new_commit(string action)
+    {
+        var subscription = TestSubscription.WithParkedEvent();
+        subscription.Pause();
+        SubscriptionCommand command = action switch
+        {
+            "replay by id" => new ReplayDeliveredEvent(TestSubscription.Id, "delivered", "delivered"u8.ToArray()),
+            "replay of parked events" => new ReplayParkedEvents(TestSubscription.Id, null),
+            "drop" => new DropEvent(TestSubscription.Id, "parked"),
+            _ => new DropEvent(TestSubscription.Id, "parked") { OnlyIfParked = true },
+        };
+        Assert.IsNotType<CommandRejected>(subscription.Do(command));
+        subscription.Restart();
+        var changes = subscription.Changes.Count;
+
+        subscription.HoldsRecords = true;
+        Assert.Null(subscription.Do(command));
+        subscription.Confirm();
+
+        Assert.Equal((0, changes), (subscription.Unanswered, subscription.Changes.Count));
+    }
+
     [Fact]
     public void Only_recent_events_are_resent_to_another_node_so_that_none_has_left_the_deduplication_window()
     {

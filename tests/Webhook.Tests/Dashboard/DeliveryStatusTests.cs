@@ -178,6 +178,15 @@ public sealed class DeliveryStatusTests
         }
     }
 
+    /// <summary>A serverless gateway returns 502 when the function throws, and 504 when it times out.</summary>
+    [Theory]
+    [InlineData(500)]
+    [InlineData(502)]
+    [InlineData(504)]
+    [InlineData(520)]
+    public void Advice_for_a_server_error_names_the_logs(int status) => Assert.Contains(
+        "logs", DeliveryStatus.AdviceFor(status, ErrorKind.Other, View(Phase.Suspended)).Advice, StringComparison.Ordinal);
+
     [Fact]
     public void A_full_queue_is_listed_after_its_cause()
     {

@@ -257,9 +257,10 @@ public sealed record DeliveryStatus(
             525 or 526 => (
                 "The CDN cannot establish a TLS connection to the origin server. Renew the origin's certificate.",
                 Remedy.RetryNow),
-            // Codes from 520 up are specific to Cloudflare.
+            // Codes from 520 up are specific to Cloudflare. A serverless gateway also returns 502 when the function throws.
             408 or 502 or 503 or 504 or >= 520 => (
-                "The application is down or overloaded. Check that it is running, then retry.", Remedy.RetryNow),
+                "The application is down, overloaded or failing. Check that it is running, read its logs, then retry.",
+                Remedy.RetryNow),
             >= 500 => ("Check the endpoint's logs for the error, then retry.", Remedy.RetryNow),
             _ => ("", Remedy.RetryNow),
         };

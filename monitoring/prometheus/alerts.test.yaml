@@ -201,7 +201,7 @@ tests:
         alertname: WebhookDatabaseLostRecords
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: 'The database has gone back in time. Records written since 2026-03-01 12:00:00 +0000 UTC may be lost.', runbook: docs/monitoring.md#webhookdatabaselostrecords }
+            exp_annotations: { summary: 'The database has gone back in time. Records written since 2026-03-01 12:00:00 +0000 UTC may be lost. Repeat erasures and link revocations before you resend events.', runbook: docs/monitoring.md#webhookdatabaselostrecords }
 
   - interval: 1m
     input_series:

@@ -80,7 +80,7 @@ groups:
         expr: min(webhook_database_records_lost_since_seconds > 0)
         labels: { severity: critical }
         annotations:
-          summary: "The database has gone back in time. Records written since {{ $value | humanizeTimestamp }} may be lost."
+          summary: "The database has gone back in time. Records written since {{ $value | humanizeTimestamp }} may be lost. Repeat erasures and link revocations before you resend events."
           runbook: docs/monitoring.md#webhookdatabaselostrecords
 
       - alert: WebhookMemoryFull

@@ -153,7 +153,8 @@ internal sealed class RecoveryReport(RecoveryInput input)
     {
         if (input.AuditLog is null)
         {
-            return "Not repeated: without --audit, revoked links work again, and discarded events will be delivered.";
+            return "Not repeated: without --audit, revoked links work again, and discarded events will be delivered. See "
+                + "\"Repeat missing changes\" in docs/recovery.md.";
         }
 
         var done = $"Repeated {Count(Revocations, "link revocation")}, and discarded {Count(Dropped, "event")} again.";

@@ -225,6 +225,7 @@ public sealed class AlertsTests
         var alert = Assert.Single(In(Overview(Normal, report, Member(Second))));
         Assert.Equal(Severity.Error, alert.Severity);
         Assert.Contains("2026-03-01 12:00:07 UTC", alert.Text, StringComparison.Ordinal);
+        Assert.Matches("erasures.*revocations.*resend", alert.Text);
     }
 
     [Fact]

@@ -48,8 +48,10 @@ internal sealed partial class DatabaseLosses
     [LoggerMessage(
         LogLevel.Error,
         "The database has gone back in time, as after a failover to a lagging standby or a restore. Records written since "
-            + "{Since}{Qualifier} may be lost. Subscriptions in memory are restoring theirs, and outboxes that keep events "
-            + "are resending them. Have other senders resend the events since then, and repeat changes to subscriptions."
+            + "{Since}{Qualifier} may be lost. Subscriptions in memory are restoring their settings and queues, and outboxes "
+            + "that keep events are resending them. First repeat the erasures since then, and then link revocations and other "
+            + "changes. Then have other senders resend their events, except those of erased learners. See "
+            + "WebhookDatabaseLostRecords in docs/monitoring.md."
     )]
     private partial void LogLoss(string since, string qualifier);
 

@@ -68,7 +68,9 @@ internal static class Alerts
             yield return new Alert(
                 Severity.Error,
                 $"The database has gone back in time, so records written since {since.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC may "
-                    + "be lost. Have senders resend the events since then, and repeat changes to subscriptions.");
+                    + "be lost. First repeat the erasures since then, and then link revocations and other changes. Then have "
+                    + "senders resend their events, except those of erased learners. See WebhookDatabaseLostRecords in "
+                    + "docs/monitoring.md.");
         }
 
         foreach (var member in overview.Cluster.Members)

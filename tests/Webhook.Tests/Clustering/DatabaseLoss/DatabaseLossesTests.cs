@@ -27,4 +27,15 @@ public sealed class DatabaseLossesTests
         gauge.RecordObservableInstruments();
         Assert.Equal([0, since.ToUnixTimeSeconds(), 0], gauge.GetMeasurementSnapshot().Select(m => m.Value));
     }
+
+    [Fact]
+    public void The_error_says_to_repeat_erasures_and_revocations_before_a_resend()
+    {
+        var log = new FakeLogger<DatabaseLosses>();
+        var losses = new DatabaseLosses(new Measured().Meters, new FakeTimeProvider(), log);
+
+        losses.Report(new DatabaseLoss(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, IsExact: true));
+
+        Assert.Matches(@"erasures.*revocations.*\bresend\b.*WebhookDatabaseLostRecords", log.LatestRecord.Message);
+    }
 }

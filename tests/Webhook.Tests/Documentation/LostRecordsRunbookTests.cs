@@ -1,0 +1,134 @@
+using System.Net;
+using LinqToDB.Data;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Webhook.Cluster.Operations;
+using Webhook.Cluster.Security;
+using Webhook.Persistence;
+using Webhook.Tests.Operations;
+
+namespace Webhook.Tests.Documentation;
+
+/// <summary>Follows the runbook of <c>WebhookDatabaseLostRecords</c>, and "Repeat lost revocations".</summary>
+public sealed class LostRecordsRunbookTests(SharedNode shared) : IClassFixture<SharedNode>
+{
+    private readonly ApiNode _node = shared.Node;
+    private readonly string _id = $"runbook-{Guid.NewGuid():N}";
+
+    [Fact]
+    public void The_runbook_starts_with_erasures_and_names_each_kind_of_lost_action()
+    {
+        var runbook = Repository.Read("docs", "monitoring.md").Split("\n### ")
+            .Single(section => section.StartsWith("WebhookDatabaseLostRecords", StringComparison.Ordinal));
+
+        Assert.Matches(@"\n1\. .*erasures", runbook);
+        Assert.All(
+            ["revocation", "opt-out", "discarded", "audit log"],
+            kind => Assert.Contains(kind, runbook, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task One_unlink_for_each_lost_revocation_leaves_only_the_newest_link()
+    {
+        await _node.CreateAsync(_id, "https://example.com/hook");
+        var links = await LoseTwoRevocationsAsync();
+
+        await UnlinkAsync(times: 1);
+        Assert.Equal([links[1]], await FindWorkingAsync(links));
+        await UnlinkAsync(times: 1);
+        Assert.Equal([links[2]], await FindWorkingAsync(links));
+    }
+
+    [Fact]
+    public async Task Too_many_unlinks_end_every_link_and_a_new_link_works()
+    {
+        await _node.CreateAsync(_id, "https://example.com/hook");
+        var links = await LoseTwoRevocationsAsync();
+
+        await UnlinkAsync(times: 10);
+
+        var fresh = await CreateLinkAsync();
+        Assert.Equal([fresh], await FindWorkingAsync([.. links, fresh]));
+    }
+
+    [Fact]
+    public async Task An_invitation_lets_unlink_revoke_the_links_of_a_lost_subscription_before_it_is_created_again()
+    {
+        var customerLinks = _node.Services.GetRequiredService<CustomerLinks>();
+        var expiry = DateTimeOffset.UtcNow.AddHours(1);
+        var revoked = customerLinks.Encrypt(new CustomerLink(_id, Generation: 1, "ops", Revocations: 0), expiry);
+        var newest = customerLinks.Encrypt(new CustomerLink(_id, Generation: 1, "ops", Revocations: 1), expiry);
+
+        await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{_id}/link", """{"invite":true}""");
+        await UnlinkAsync(times: 1);
+        await _node.CreateAsync(_id, "https://example.com/hook");
+
+        Assert.Equal([newest], await FindWorkingAsync([revoked, newest]));
+    }
+
+    [Fact]
+    public async Task Revocations_are_logged_as_the_manual_shows()
+    {
+        await using var node = await ApiNode.StartAsync("--Logging:LogLevel:Default=Information");
+        var lines = new LogLines();
+        node.Services.GetRequiredService<ILoggerFactory>().AddProvider(lines);
+        await node.CreateAsync("customer-1", "https://example.com/hook");
+
+        await node.CallAsync(HttpMethod.Delete, "/v1/subscriptions/customer-1/links");
+        await node.Services.GetRequiredService<CustomerOperations>()
+            .RevokeLinksAsync(Callers.Staff(ApiRole.Operator), "customer-1");
+
+        var manual = Repository.Read("docs", "portal.md");
+        Assert.All(["called DELETE /v1/subscriptions/customer-1/links", "ran revoke links on customer-1"], text =>
+        {
+            Assert.Contains(text, manual, StringComparison.Ordinal);
+            Assert.Single(lines, line => line.Contains(text, StringComparison.Ordinal));
+        });
+    }
+
+    /// <summary>Returns the links from before, between and after the revocations.</summary>
+    private async Task<string[]> LoseTwoRevocationsAsync()
+    {
+        var before = await CreateLinkAsync();
+        await UnlinkAsync(times: 1);
+        var between = await CreateLinkAsync();
+        await UnlinkAsync(times: 1);
+        var after = await CreateLinkAsync();
+        await _node.Services.GetRequiredService<Database>().WriteAsync(
+            connection => connection.ExecuteAsync($"DELETE FROM webhook_links WHERE subscription = '{_id}'"));
+        return [before, between, after];
+    }
+
+    private async Task<string> CreateLinkAsync()
+    {
+        var issued = await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{_id}/link");
+        return issued.GetProperty("link").GetString()!.Split('#')[1];
+    }
+
+    private async Task UnlinkAsync(int times)
+    {
+        for (var i = 0; i < times; i++)
+        {
+            await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{_id}/links");
+        }
+    }
+
+    private async Task<List<string>> FindWorkingAsync(string[] tokens)
+    {
+        using var handler = new HttpClientHandler { AllowAutoRedirect = false, UseCookies = false };
+        using var browser = new HttpClient(handler) { BaseAddress = _node.Http.BaseAddress };
+        browser.DefaultRequestHeaders.Add("Origin", browser.BaseAddress!.GetLeftPart(UriPartial.Authority));
+        var working = new List<string>();
+        foreach (var token in tokens)
+        {
+            using var form = new FormUrlEncodedContent([new("token", token)]);
+            using var response = await browser.PostAsync(new Uri("/link", UriKind.Relative), form);
+            if (response.StatusCode == HttpStatusCode.Redirect)
+            {
+                working.Add(token);
+            }
+        }
+
+        return working;
+    }
+}

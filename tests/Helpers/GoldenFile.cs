@@ -5,7 +5,7 @@ namespace Webhook.Tests;
 
 /// <summary>
 /// Each manifest has a golden file, which every later version must still read, and write byte for byte. Set
-/// <c>WRITE_GOLDEN=1</c> to create the files.
+/// <c>WRITE_GOLDEN=1</c> to create missing files. To renew a file that no release has, delete it first.
 /// </summary>
 internal static class GoldenFile
 {
@@ -18,13 +18,13 @@ internal static class GoldenFile
         var manifest = table.ManifestOf(value);
         var path = PathOf(folder, manifest, variant);
         var written = table.Write(value);
-        if (Environment.GetEnvironmentVariable("WRITE_GOLDEN") == "1")
+        if (Environment.GetEnvironmentVariable("WRITE_GOLDEN") == "1" && !File.Exists(path))
         {
             Directory.CreateDirectory(FolderOf(folder));
             File.WriteAllBytes(path, written);
         }
 
-        Assert.True(File.Exists(path), $"{path} is missing: a manifest without a golden file may change unseen");
+        Assert.True(File.Exists(path), $"{path} is missing. Run the test once with WRITE_GOLDEN=1 to create it.");
         var golden = File.ReadAllBytes(path);
         Assert.Equal(Encoding.UTF8.GetString(golden), Encoding.UTF8.GetString(written));
         Assert.Equal(golden, table.Write(table.Read(golden, manifest)));

@@ -47,14 +47,10 @@ internal sealed record Shape(ValueKind Kind, string Name)
 
     public string? ConstantText => Kind == ValueKind.Text ? Constant?.Value<string>() : null;
 
-    public bool IsDate => Schema?.Copy == PayloadRules.Date;
+    public bool IsDate => Schema?.Kind == FieldKind.Date;
 
     /// <summary>The upper limit of a score.</summary>
-    public int? Max => (Kind, Schema) switch
-    {
-        (ValueKind.Number, { } schema) => schema.Copy == PayloadRules.Fraction ? 1 : 100,
-        _ => null,
-    };
+    public int? Max => Kind == ValueKind.Number ? Schema?.Max : null;
 
     public string KindName => Kind switch
     {
@@ -95,11 +91,12 @@ internal sealed record Shape(ValueKind Kind, string Name)
             Fields = field.Fields is null ? null : FromFields(field.Fields, $"{prefix}{field.Name}."),
         });
 
-    private static ValueKind KindOf(PayloadField field) => field.Copy?.Method.Name switch
+    private static ValueKind KindOf(PayloadField field) => field.Kind switch
     {
-        null or nameof(PayloadRules.AnyObject) => ValueKind.Object,
-        nameof(PayloadRules.Fraction) or nameof(PayloadRules.Percent) or nameof(PayloadRules.IntegerPercent) => ValueKind.Number,
-        _ => ValueKind.Text,
+        FieldKind.Text or FieldKind.Date => ValueKind.Text,
+        FieldKind.Number => ValueKind.Number,
+        FieldKind.Object => ValueKind.Object,
+        _ => throw new ArgumentOutOfRangeException(nameof(field), field.Kind, "Unknown kind of field."),
     };
 }
 

@@ -1,4 +1,6 @@
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
@@ -22,18 +24,27 @@ internal sealed record SuggestedTransformation(string Expression, string Field, 
             return null;
         }
 
-        var filler = difference.Field switch
-        {
-            "user.ext_uid" => "user.id",
-            "started_at" or "assigned_at" => "completed_at",
-            "score" or "score_percent" or "lesson.retake_score" => "`0`",
-            _ => "'none'",
-        };
+        var filler = FillerFor(difference.Field);
         // Split into at most three parts, because a custom field's name may contain dots.
         var fill = Fill("@", "", difference.Field.Split('.', 3), filler);
         return present?.Contains(fill, StringComparison.Ordinal) == true
             ? null
             : new SuggestedTransformation(present is null ? fill : $"{fill} | {present}", difference.Field, filler);
+    }
+
+    private static string FillerFor(string path)
+    {
+        if (path == "user.ext_uid")
+        {
+            return "user.id";
+        }
+
+        return Shape.Event.Descendants.FirstOrDefault(field => field.Name == path)?.Schema?.Kind switch
+        {
+            FieldKind.Date => "completed_at",
+            FieldKind.Number => "`0`",
+            _ => "'none'",
+        };
     }
 
     private static string Fill(string outer, string path, ReadOnlySpan<string> names, string filler)

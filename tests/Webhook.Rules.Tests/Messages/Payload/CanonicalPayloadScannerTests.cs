@@ -26,8 +26,10 @@ public sealed class CanonicalPayloadScannerTests
 
     private static readonly string[] Numbers =
     [
-        "0", "85", "100", "101", "-1", "-0", "00", "085", "1.5", "99.999999999999999999999999999999", "100.00", "100.01",
-        "100.", ".5", "1e1", "1E+1", "\"1\"", "null", "1 ", "+1", "1", "1.0", "0.875", "1.0000001", "1.01"
+        "1", "0", "85", "100", "101", "-1", "-0", "00", "085", "1.5", "99.999999999999999999999999999999", "100.00", "100.01",
+        "100.", ".5", "1e1", "1E+1", "\"1\"", "null", "1 ", "+1", "1.0", "0.875", "1.0000001", "1.01",
+        "1000", "86401", "2147483647", "2147483648", "4294967297", "99999999999", "9223372036854775808", new string('9', 30),
+        "-0.5", "-101", "-2147483649", "-99999999999",
     ];
 
     private static readonly string[] Dates =
@@ -52,27 +54,14 @@ public sealed class CanonicalPayloadScannerTests
     ];
 
     /// <summary>Generates compact payloads whose fields are in order and mostly valid. Any field may be missing.</summary>
-    private static readonly Gen<string> Payload = Gen.Select(
-        Gen.Select(Field("ext_uid", Texts), Field("id", Texts), Field("name", Texts), Field("email", Texts), Field("custom_fields", Objects)),
-        Gen.Select(Field("id", Texts), Field("title", Texts), Field("retake_score", Numbers)),
-        Gen.Select(
-            Field("score", Numbers), Field("score_percent", Numbers), Field("started_at", Dates), Field("completed_at", Dates),
-            Field("via_path_id", Texts), Field("assigned_at", Dates), Field("report_card_url", Urls)),
-        Gen.Int[0, 40])
-        .Select((user, lesson, rest, odd) =>
+    private static readonly Gen<string> Payload = Gen.Select(ObjectOf(PayloadField.Root), Gen.Int[0, 40])
+        .Select((json, damage) => damage switch
         {
-            var own = ObjectOf(
-                $"\"user\":{ObjectOf(user.Item1, user.Item2, user.Item3, user.Item4, user.Item5)}",
-                $"\"lesson\":{ObjectOf(lesson.Item1, lesson.Item2, lesson.Item3)}",
-                rest.Item1, rest.Item2, rest.Item3, rest.Item4, rest.Item5, rest.Item6, rest.Item7);
-            return odd switch
-            {
-                0 => own + " ",
-                1 => own[..^1],
-                2 => own + "}",
-                3 => own.Replace("\"lesson\"", "\"lessen\"", StringComparison.Ordinal),
-                _ => own
-            };
+            0 => json + " ",
+            1 => json[..^1],
+            2 => json + "}",
+            3 => json.Replace("\"lesson\"", "\"lessen\"", StringComparison.Ordinal),
+            _ => json
         });
 
     [Fact]
@@ -146,13 +135,40 @@ public sealed class CanonicalPayloadScannerTests
 
         var fault = LessonPayload.Parse(payload, out var canonical);
         Assert.True(fault is null, $"{fault?.Field}: {fault?.Detail} in {Encoding.UTF8.GetString(payload)}");
-        Assert.True(payload.AsSpan().SequenceEqual(canonical), $"The one form of {Encoding.UTF8.GetString(payload)} is another.");
+        Assert.True(payload.AsSpan().SequenceEqual(canonical), $"The full reader changes {Encoding.UTF8.GetString(payload)}");
         return true;
     }
 
-    /// <summary>Generates a field that usually has the first value, and is occasionally missing.</summary>
-    private static Gen<string?> Field(string name, string[] values) =>
-        Gen.Int[0, (values.Length * 8) - 1].Select(i => i == 1 ? null : $"\"{name}\":{(i < values.Length ? values[i] : values[0])}");
+    private static Gen<string> ObjectOf(PayloadField[] fields)
+    {
+        var members = Gen.Const("");
+        foreach (var field in fields)
+        {
+            members = Gen.Select(members, MemberOf(field), (earlier, member) => earlier + member);
+        }
 
-    private static string ObjectOf(params string?[] fields) => $"{{{string.Join(',', fields.Where(f => f is not null))}}}";
+        return members.Select(text => $"{{{text.TrimEnd(',')}}}");
+    }
+
+    /// <summary>Generates a name, a value and a comma. The field usually has the first value, and is sometimes missing.</summary>
+    private static Gen<string> MemberOf(PayloadField field)
+    {
+        if (field.Fields is { } inner)
+        {
+            return ObjectOf(inner).Select(json => $"\"{field.Name}\":{json},");
+        }
+
+        var members = Array.ConvertAll(ValuesOf(field.Kind), value => $"\"{field.Name}\":{value},").Append("").ToArray();
+        return Gen.Int[0, members.Length * 8].Select(i => i < members.Length ? members[i] : members[0]);
+    }
+
+    /// <summary>The first value is valid for every field of the kind. For text, that is a URL.</summary>
+    private static string[] ValuesOf(FieldKind kind) => kind switch
+    {
+        FieldKind.Text => [.. Urls, .. Texts],
+        FieldKind.Date => Dates,
+        FieldKind.Number => Numbers,
+        FieldKind.Object => Objects,
+        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Add values for this kind of field."),
+    };
 }

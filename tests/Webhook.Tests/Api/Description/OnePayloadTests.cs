@@ -9,52 +9,110 @@ namespace Webhook.Tests.Api.Description;
 /// <summary>The payload is documented in many places. All of them must match what the product sends.</summary>
 public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNode>
 {
+    private const string SampleFile = "docs/lesson.json";
+    private const string SchemaFile = "docs/lesson.schema.json";
+
+    private static readonly string Sample = Repository.Read(SampleFile);
+    private static readonly string Schema = Repository.Read(SchemaFile);
+
+    private static List<Field> SchemaFields => [.. FieldsOf(JsonSerializer.Deserialize<JsonElement>(Schema))];
+
     [Fact]
-    public async Task Samples_schema_OpenAPI_docs_and_test_delivery_agree_on_the_payload()
+    public async Task A_test_delivery_sends_the_sample_payload()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync("payload-1", endpoint.Url);
+
         await shared.Node.OkAsync(HttpMethod.Post, "/v1/subscriptions/payload-1/test");
+
         var sent = Encoding.UTF8.GetString(Assert.Single(endpoint.All).Body);
+        Assert.True(sent == Canonical(Sample), $"SampleLesson.cs differs from {SampleFile}:\n{sent}\n{Canonical(Sample)}");
+    }
 
-        var sample = Repository.Read("docs", "lesson.json");
-        var guide = GuideText.All;
-        Assert.All(GuideText.CodeIn(guide, "json"), shown => Assert.Equal(sample, shown));
-        Assert.Contains($"\nbody='{sent}'\n", Repository.Read("docs", "samples", "receivers", "post-sample.sh"), StringComparison.Ordinal);
-        Assert.Contains("(lesson.json)", Repository.Read("docs", "sending-over-http.md"), StringComparison.Ordinal);
-        Assert.Equal(sent, Canonical(sample));
+    [Fact]
+    public void The_manual_repeats_the_sample_payload_exactly()
+    {
+        foreach (var page in GuideText.Pages)
+        {
+            var copies = GuideText.CodeIn(Repository.Read("docs", page), "json");
+            Assert.True(copies.All(copy => copy == Sample), $"The JSON in docs/{page} differs from {SampleFile}.");
+        }
 
-        var schema = Repository.Read("docs", "lesson.schema.json");
-        var validator = await NJsonSchema.JsonSchema.FromJsonAsync(schema);
-        Assert.Empty(validator.Validate(sample));
-        var fields = FieldsOf(JsonSerializer.Deserialize<JsonElement>(schema)).ToList();
-        Assert.Equal(LeavesOf(sample).Order(StringComparer.Ordinal), fields.Select(f => f.Path).Order(StringComparer.Ordinal));
-        Assert.All(fields, field =>
+        AssertHas("docs/receiving.md", $"\nbody='{Canonical(Sample)}'\n");
+        AssertHas("docs/samples/receivers/post-sample.sh", $"\nbody='{Canonical(Sample)}'\n");
+        AssertHas("docs/sending-over-http.md", "(lesson.json)");
+    }
+
+    [Fact]
+    public void The_sample_and_the_schema_have_the_declared_fields()
+    {
+        var declared = DeclaredFields(PayloadField.Root, "").ToList();
+
+        AssertSame(SampleFile, declared.Select(field => field.Path), LeavesOf(Sample));
+        AssertSame(SchemaFile, declared, SchemaFields.Select(field => new DeclaredField(field.Path, field.Kind, field.Max)));
+    }
+
+    [Fact]
+    public async Task The_schema_accepts_the_sample_and_requires_the_fields_that_are_always_delivered()
+    {
+        var validator = await NJsonSchema.JsonSchema.FromJsonAsync(Schema);
+        var errors = validator.Validate(Sample);
+        Assert.True(errors.Count == 0, $"{SchemaFile} rejects {SampleFile}: {string.Join("; ", errors)}");
+        foreach (var field in SchemaFields)
         {
             // Senders may omit the email address, but it is always delivered.
-            var without = Without(sample, field.Path);
-            Assert.Equal(field.Required, Canonical(without) is not { } canonical || LeavesOf(canonical).Contains(field.Path));
-            Assert.Equal(field.Required, validator.Validate(without).Count > 0);
-            Assert.Contains(
-                $"\n| `{field.Path}` | {field.Type}{(field.Required ? ", required" : "")} | {field.Description} |\n",
-                guide,
-                StringComparison.Ordinal);
-        });
-
-        var description = await shared.Node.GetAsync("/openapi/v1.json");
-        Assert.Equal(
-            fields.Select(f => f with { Required = Canonical(Without(sample, f.Path)) is null }),
-            FieldsOf(description.GetProperty("components").GetProperty("schemas").GetProperty("LessonCompleted")));
-        var handedOver = description.GetProperty("paths").GetProperty("/v1/subscriptions/{id}/events");
-        foreach (var call in new[] { handedOver, description.GetProperty("webhooks").GetProperty("lessonCompleted") })
-        {
-            var body = call.GetProperty("post").GetProperty("requestBody").GetProperty("content").GetProperty("application/json");
-            Assert.Equal("#/components/schemas/LessonCompleted", body.GetProperty("schema").GetProperty("$ref").GetString());
-            Assert.Equal(sent, Canonical(body.GetProperty("example").GetRawText()));
+            var without = Without(Sample, field.Path);
+            var isAlwaysDelivered = Canonical(without) is not { } canonical || LeavesOf(canonical).Contains(field.Path);
+            var isRequired = validator.Validate(without).Count > 0;
+            Assert.True(isRequired == isAlwaysDelivered, $"{SchemaFile} is wrong about whether {field.Path} is required.");
         }
     }
 
-    /// <summary>The payload as it is sent, or null when it is refused.</summary>
+    [Fact]
+    public void The_receiver_reference_describes_each_field_as_the_schema_does()
+    {
+        foreach (var field in SchemaFields)
+        {
+            var type = field.Required ? $"{field.Type}, required" : field.Type;
+            AssertHas("docs/receiver-reference.md", $"\n| `{field.Path}` | {type} | {field.Description} |\n");
+        }
+    }
+
+    [Fact]
+    public async Task OpenAPI_has_the_schema_and_the_sample()
+    {
+        var description = await shared.Node.GetAsync("/openapi/v1.json");
+        Assert.Equal(
+            SchemaFields.Select(f => f with { Required = Canonical(Without(Sample, f.Path)) is null }),
+            FieldsOf(description.GetProperty("components").GetProperty("schemas").GetProperty("LessonCompleted")));
+        var send = description.GetProperty("paths").GetProperty("/v1/subscriptions/{id}/events");
+        foreach (var call in new[] { send, description.GetProperty("webhooks").GetProperty("lessonCompleted") })
+        {
+            var body = call.GetProperty("post").GetProperty("requestBody").GetProperty("content").GetProperty("application/json");
+            Assert.Equal("#/components/schemas/LessonCompleted", body.GetProperty("schema").GetProperty("$ref").GetString());
+            Assert.Equal(Canonical(Sample), Canonical(body.GetProperty("example").GetRawText()));
+        }
+    }
+
+    private static void AssertHas(string file, string text) =>
+        Assert.True(Repository.Read(file).Contains(text, StringComparison.Ordinal), $"{file} lacks this text: {text}");
+
+    private static void AssertSame<T>(string file, IEnumerable<T> declared, IEnumerable<T> documented)
+    {
+        string[] differences =
+        [
+            .. declared.Except(documented).Select(field => $"Only PayloadField.cs has {field}."),
+            .. documented.Except(declared).Select(field => $"Only {file} has {field}."),
+        ];
+        Assert.True(differences.Length == 0, $"{file} differs from PayloadField.cs. {string.Join(' ', differences)}");
+    }
+
+    private static IEnumerable<DeclaredField> DeclaredFields(PayloadField[] fields, string path) => fields.SelectMany(field =>
+        field.Fields is { } inner
+            ? DeclaredFields(inner, $"{path}{field.Name}.")
+            : [new DeclaredField(path + field.Name, field.Kind, field.Max)]);
+
+    /// <summary>The payload as it is sent, or null if it is rejected.</summary>
     private static string? Canonical(string payload) =>
         EventCheck.Check(new RenderedEvent("payload-1", "event-1", Encoding.UTF8.GetBytes(payload))).Canonical is { } found
             ? Encoding.UTF8.GetString(PostBody.Encode(found.Payload).Span)
@@ -84,7 +142,8 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
                     path + property.Name,
                     TypeOf(property.Value),
                     required.Contains(property.Name),
-                    property.Value.GetProperty("description").GetString()!)
+                    property.Value.GetProperty("description").GetString()!,
+                    property.Value.TryGetProperty("maximum", out var max) ? max.GetInt32() : null)
             ]);
     }
 
@@ -101,5 +160,16 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         };
     }
 
-    private sealed record Field(string Path, string Type, bool Required, string Description);
+    private sealed record Field(string Path, string Type, bool Required, string Description, int? Max)
+    {
+        public FieldKind Kind => Type switch
+        {
+            "integer" or "number" => FieldKind.Number,
+            "date" => FieldKind.Date,
+            "object" => FieldKind.Object,
+            _ => FieldKind.Text,
+        };
+    }
+
+    private sealed record DeclaredField(string Path, FieldKind Kind, int? Max);
 }

@@ -46,8 +46,7 @@ internal sealed class SubscriptionOperations(
         CancellationToken cancellation = default)
     {
         var id = target.Id;
-        var isForOperators =
-            change.MaxInFlight.IsGiven || change.SigningSecret.IsGiven || change.EncryptedSecrets is not null || change.Pause;
+        var isForOperators = SettingsTable.NeedsOperator(change) || change.EncryptedSecrets is not null || change.Pause;
         var operation = onlyNew
             ? Operation.Create
             : (isForOperators ? Operation.ChangeOperatorSettings : Operation.ChangeSettings) with { Detail = change.Given };

@@ -1,4 +1,5 @@
 using Webhook.Domain.Commands;
+using static Webhook.Domain.SettingAccess;
 
 namespace Webhook.Domain;
 
@@ -17,36 +18,37 @@ internal static class SettingsTable
     public static readonly IReadOnlyList<SettingField> All =
     [
         new SettingField<string>(
-            "callback_url", V030, c => c.CallbackUrl, (c, value) => c with { CallbackUrl = value },
+            "callback_url", V030, CustomerToo, c => c.CallbackUrl, (c, value) => c with { CallbackUrl = value },
             s => s.CallbackUrl, v => v.CallbackUrl),
         new SettingField<Secret>(
-            "authorization", V030, c => c.Authorization, (c, value) => c with { Authorization = value },
+            "authorization", V030, CustomerToo, c => c.Authorization, (c, value) => c with { Authorization = value },
             s => s.Authorization, v => v.AuthorizationSet),
         new SettingField<int?>(
-            "max_in_flight", V030, c => c.MaxInFlight, (c, value) => c with { MaxInFlight = value },
+            "max_in_flight", V030, OperatorsOnly, c => c.MaxInFlight, (c, value) => c with { MaxInFlight = value },
             s => s.MaxInFlight, v => v.MaxInFlight),
         new SettingField<Secret>(
-            "secret", V030, c => c.SigningSecret, (c, value) => c with { SigningSecret = value },
+            "secret", V030, OperatorsOnly, c => c.SigningSecret, (c, value) => c with { SigningSecret = value },
             s => s.SigningSecret, v => v.SecretSet),
         new SettingField<HeaderCollection>(
-            "headers", V040, c => c.Headers, (c, value) => c with { Headers = value },
+            "headers", V040, CustomerToo, c => c.Headers, (c, value) => c with { Headers = value },
             s => s.Headers?.Names, v => v.HeadersSet),
         new TextSettingField(
-            "transformation", V040, c => c.Transformation, (c, value) => c with { Transformation = value },
+            "transformation", V040, CustomerToo, c => c.Transformation, (c, value) => c with { Transformation = value },
             s => s.Transformation, v => v.Transformation)
         {
             Store = (s, value) => s with { Transformation = value },
             Check = SettingsRules.CheckTransformation,
             Help = "Payload transformation (JMESPath)",
         },
-        new TextSettingField("filter", V080, c => c.Filter, (c, value) => c with { Filter = value }, s => s.Filter, v => v.Filter)
+        new TextSettingField(
+            "filter", V080, CustomerToo, c => c.Filter, (c, value) => c with { Filter = value }, s => s.Filter, v => v.Filter)
         {
             Store = (s, value) => s with { Filter = value },
             Check = SettingsRules.CheckFilter,
             Help = "Condition (JMESPath) that leaves an event out if false",
         },
         new TextSettingField(
-            "contact_email", V040, c => c.ContactEmail, (c, value) => c with { ContactEmail = value },
+            "contact_email", V040, CustomerToo, c => c.ContactEmail, (c, value) => c with { ContactEmail = value },
             s => s.ContactEmail, v => v.ContactEmail)
         {
             Store = (s, value) => s with { ContactEmail = value },
@@ -54,15 +56,16 @@ internal static class SettingsTable
             Help = "Email address to notify when delivery stops or recovers",
         },
         new SettingField<OAuthChange>(
-            "oauth", V050, c => c.OAuth, (c, value) => c with { OAuth = value }, s => s.OAuth?.View, v => v.OAuth),
+            "oauth", V050, CustomerToo, c => c.OAuth, (c, value) => c with { OAuth = value }, s => s.OAuth?.View, v => v.OAuth),
         new SettingField<string>(
-            TlsSettingsRules.CertificateField, V080, c => c.ClientCertificate, (c, value) => c with { ClientCertificate = value },
+            TlsSettingsRules.CertificateField, V080, CustomerToo, c => c.ClientCertificate,
+            (c, value) => c with { ClientCertificate = value },
             s => s.Tls?.ClientCertificate, v => v.ClientCertificate?.Pem),
         new SettingField<Secret>(
-            TlsSettingsRules.KeyField, V080, c => c.ClientKey, (c, value) => c with { ClientKey = value },
+            TlsSettingsRules.KeyField, V080, CustomerToo, c => c.ClientKey, (c, value) => c with { ClientKey = value },
             s => s.Tls?.ClientKey, v => v.ClientCertificate is not null),
         new SettingField<string>(
-            TlsSettingsRules.TrustedCaField, V080, c => c.TrustedCa, (c, value) => c with { TrustedCa = value },
+            TlsSettingsRules.TrustedCaField, V080, CustomerToo, c => c.TrustedCa, (c, value) => c with { TrustedCa = value },
             s => s.Tls?.TrustedCa, v => v.TrustedCa is { } trusted ? string.Concat(trusted.Select(ca => ca.Pem)) : null),
     ];
 
@@ -82,6 +85,10 @@ internal static class SettingsTable
     public static SettingField? Find(string name) => All.FirstOrDefault(setting => setting.Name == name);
 
     public static IEnumerable<SettingField> AddedIn(Version version) => All.Where(setting => setting.Since == version);
+
+    /// <summary>Whether the change sets or removes a setting that a customer may not change.</summary>
+    public static bool NeedsOperator(SettingsChange change) =>
+        All.Any(setting => setting.Access == OperatorsOnly && setting.IsGivenIn(change));
 
     /// <summary>Whether the settings need a manifest that nodes older than <paramref name="version"/> cannot read.</summary>
     public static bool UsesAddedIn(Version version, SubscriptionSettings? settings) =>

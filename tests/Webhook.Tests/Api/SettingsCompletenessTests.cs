@@ -1,21 +1,28 @@
+using System.IO.Compression;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Reflection;
 using System.Security.Claims;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cli;
 using Webhook.Cli.Transfer;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Api.Subscriptions;
+using Webhook.Cluster.Dashboard.Subscription;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 using Webhook.Messages.Serialization;
+using Webhook.Tests.Operations;
 
 namespace Webhook.Tests.Api;
 
@@ -45,6 +52,60 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         ["trusted_ca"] = new { trusted_ca = Client.Pem },
     };
 
+    /// <summary>Who may set and remove each setting. It repeats the table, so that no permission changes by accident.</summary>
+    private static readonly Dictionary<string, SettingAccess> Permissions = new()
+    {
+        ["callback_url"] = SettingAccess.CustomerToo,
+        ["authorization"] = SettingAccess.CustomerToo,
+        ["max_in_flight"] = SettingAccess.OperatorsOnly,
+        ["secret"] = SettingAccess.OperatorsOnly,
+        ["headers"] = SettingAccess.CustomerToo,
+        ["transformation"] = SettingAccess.CustomerToo,
+        ["filter"] = SettingAccess.CustomerToo,
+        ["contact_email"] = SettingAccess.CustomerToo,
+        ["oauth"] = SettingAccess.CustomerToo,
+        ["client_certificate"] = SettingAccess.CustomerToo,
+        ["client_key"] = SettingAccess.CustomerToo,
+        ["trusted_ca"] = SettingAccess.CustomerToo,
+    };
+
+    /// <summary>The settings that are written even if they are not set, because the first release wrote them.</summary>
+    private static readonly string[] AlwaysInJson = ["callback_url", "authorization", "max_in_flight", "secret"];
+
+    /// <summary>The options that take a part of a setting or a file, and not the value that the API takes.</summary>
+    private static readonly Dictionary<string, string> SpecialOptions = new()
+    {
+        ["headers"] = "--header",
+        ["oauth"] = "--oauth-token-url",
+        ["client_certificate"] = "--client-certificate",
+        ["client_key"] = "--client-key",
+        ["trusted_ca"] = "--trusted-ca",
+    };
+
+    /// <summary>The dashboard only rotates the signing secret, so no form has a field for it.</summary>
+    private static readonly string[] WithoutLabel = ["secret"];
+
+    private static readonly string[] NotInBaseline =
+    [
+        // No form changes the signing secret.
+        "secret",
+        // The key is uploaded with its certificate, which is compared.
+        "client_key",
+    ];
+
+    /// <summary>The settings that are not one text field of the settings form. Their values are in no draft of it.</summary>
+    private static readonly string[] NotPlainText =
+    [
+        // A draft records only that a secret was entered. SettingsFormTests covers that, and OAuth's other fields.
+        "authorization", "headers", "oauth",
+        // A draft records only that a file was uploaded, because a file is too large and can contain a key.
+        "client_certificate", "client_key", "trusted_ca",
+        // The signing secret has a button that rotates it.
+        "secret",
+        // The filter has its own dialog.
+        "filter",
+    ];
+
     private readonly ApiNode _node;
     private readonly ApiConnection _api;
     private readonly RequestThrottle _throttle = new(TextWriter.Null, TimeProvider.System);
@@ -72,7 +133,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         Assert.Equal(PutBody.Fields.Order(), typeof(PutBody).GetProperties().Select(JsonName).Order());
 
         var properties = typeof(SettingsChange).GetProperties().Where(property => property.PropertyType.Name == typeof(Optional<>).Name).ToList();
-        var filled = Names.Select(name => Parse(new JsonObject { [name] = null })).Select(change =>
+        var filled = Names.Select(RemovalOf).Select(change =>
             Assert.Single(properties, property => !Equals(property.GetValue(change), property.GetValue(SettingsChange.None))).Name);
         Assert.Equal(properties.Select(property => property.Name).Order(), filled.Order());
     }
@@ -99,7 +160,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
     {
         var id = await CreateAsync(name);
         var setting = SettingsTable.Find(name)!;
-        var view = (await AskAsync(new GetSubscription(id))).Value!;
+        var view = await ViewAsync(id);
         var expected = setting is SettingField<Secret> ? true : setting.Stored(await ReadAsync(id));
         Assert.NotNull(expected);
         Assert.Equal(expected, setting.Shown(view));
@@ -195,6 +256,157 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             select $"{newer.Setting.Name} needs another manifest than {newer.Manifest}");
     }
 
+    [Fact]
+    public void A_setting_that_the_latest_release_lacks_names_a_later_version()
+    {
+        var releases = Repository.PathOf("tests", "Webhook.System.Tests", "Released");
+        var latest = Directory.GetDirectories(releases).Max(folder => Version.Parse(Path.GetFileName(folder)))!;
+        using var file = File.OpenRead(Path.Combine(releases, $"{latest}", "openapi.json.gz"));
+        using var description = new GZipStream(file, CompressionMode.Decompress);
+        var released = JsonNode.Parse(description)!["components"]!["schemas"]!["PutBody"]!["properties"]!.AsObject();
+
+        foreach (var setting in SettingsTable.All.Where(setting => !released.ContainsKey(setting.Name)))
+        {
+            Assert.True(setting.Since > latest, $"{latest} was released without {setting.Name}. Give its row a later version.");
+        }
+    }
+
+    [Fact]
+    public async Task A_setting_that_is_not_set_is_omitted_from_messages_records_and_responses()
+    {
+        var id = await CreateBlankAsync();
+        var message = new PutSubscription(id, SettingsChange.None, null);
+        var record = new SubscriptionCreated(1, await ReadAsync(id), default);
+        var written = new Dictionary<string, string>
+        {
+            [nameof(SettingsChange)] = Encoding.UTF8.GetString(Messages.Write(message)),
+            [nameof(SubscriptionSettings)] = Encoding.UTF8.GetString(JournalRecords.Table.Write(record)),
+            [nameof(SubscriptionView)] = $"{await _node.GetAsync($"/v1/subscriptions/{id}")}",
+        };
+
+        foreach (var (type, json) in written)
+        {
+            Assert.Contains("\"max_in_flight\":", json, StringComparison.Ordinal);
+            foreach (var name in Names.Except(AlwaysInJson))
+            {
+                Assert.False(Regex.IsMatch(json, $"\"{name}(_set)?\":"), $"{type} writes an unset {name}. Add JsonIgnore.");
+            }
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task A_setting_rejects_a_value_that_is_far_too_large(string name)
+    {
+        var id = await CreateBlankAsync();
+        var body = new JsonObject { [name] = new string('a', 100_000) };
+        if (SettingsTable.Find(name) is SettingField<int?>)
+        {
+            body[name] = int.MaxValue;
+        }
+
+        var (status, _) = await _node.CallAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", body.ToJsonString());
+
+        Assert.True(status == HttpStatusCode.UnprocessableEntity, $"A huge {name} got {status}. Validate it in SettingsRules.");
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task A_customer_may_set_and_remove_only_the_settings_that_are_open_to_customers(string name)
+    {
+        Assert.True(Permissions.TryGetValue(name, out var access), $"Add {name} to {nameof(Permissions)} in this test.");
+        var view = await ViewAsync(await CreateAsync(name));
+        var operations = _node.Services.GetRequiredService<SubscriptionOperations>();
+
+        foreach (var change in new[] { Parse(SampleOf(name)), RemovalOf(name) })
+        {
+            var result = await operations.PutAsync(Callers.CustomerOf(view), view, change);
+
+            var isAdmitted = result.Rejection != OperationRunner.NotAllowed;
+            Assert.Equal(access, isAdmitted ? SettingAccess.CustomerToo : SettingAccess.OperatorsOnly);
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task The_CLI_has_an_option_that_stores_a_setting(string name)
+    {
+        var option = SpecialOptions.GetValueOrDefault(name, $"--{name.Replace('_', '-')}");
+        var options = SubscriptionSetCommand.Create().Options;
+        Assert.True(options.Any(known => known.Name == option), $"{nameof(SubscriptionSetCommand)} lacks {option}.");
+        if (SpecialOptions.ContainsKey(name))
+        {
+            return;
+        }
+
+        var id = await CreateBlankAsync();
+        var (code, _, error) = await CommandRunner.RunAsync(
+            "subscription", "set", id, option, $"{SampleOf(name)[name]}",
+            "--url", $"{_node.Http.BaseAddress}", "--key", KeyedNode.OperatorKey);
+
+        Assert.True(code == 0, error);
+        Assert.Equal(await ReadAsync(await CreateAsync(name)), await ReadAsync(id));
+    }
+
+    [Fact]
+    public void The_dashboard_names_a_setting_by_its_label_in_an_error()
+    {
+        foreach (var name in Names.Except(WithoutLabel))
+        {
+            var message = ChangeResult.From(new CommandRejected(CommandError.Invalid, name, "Invalid.")).Text;
+            Assert.False(message.StartsWith($"{name}:", StringComparison.Ordinal), $"ChangeResult has no label for {name}.");
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task The_form_saves_typed_text_also_from_a_draft_which_has_no_secret_or_upload(string name)
+    {
+        if (NotPlainText.Contains(name))
+        {
+            Assert.True(FindText<SettingsDraft>(name) is null, $"SettingsDraft must not have the value of {name}.");
+            return;
+        }
+
+        Assert.False(SettingsTable.Credentials.Contains(name), $"Keep {name} out of drafts, and list it in NotPlainText.");
+        var input = FindText<SettingsForm>(name);
+        Assert.True(input is not null, $"SettingsForm has no string property for {name}.");
+        var dialog = Repository.Read("src/Webhook.Cluster/Dashboard/Subscription/Settings/SettingsDialog.razor");
+        Assert.True(dialog.Contains($"\"_form.{input.Name}\"", StringComparison.Ordinal), $"SettingsDialog lacks {name}.");
+
+        var view = await ViewAsync(await CreateBlankAsync());
+        var form = new SettingsForm(view);
+        input.SetValue(form, $"{SampleOf(name)[name]}");
+        Assert.True(form.Change == Parse(SampleOf(name)), $"SettingsForm.Change lacks {name}.");
+
+        var restored = new SettingsForm(view);
+        restored.Restore(JsonSerializer.Deserialize<SettingsDraft>(JsonSerializer.Serialize(form.Draft))!);
+        Assert.True(restored.Change == form.Change, $"SettingsForm.Draft or SettingsForm.Restore lacks {name}.");
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task The_form_warns_before_it_replaces_a_colleagues_value_and_keeps_that_value_unless_it_is_edited(string name)
+    {
+        var opened = await ViewAsync(await CreateBlankAsync());
+        var changed = await ViewAsync(await CreateAsync(name));
+
+        // A form removes headers only by name.
+        var replacement = name == "headers" ? Parse(SampleOf(name)) : RemovalOf(name);
+        var conflicts = SettingsBaseline.From(opened).FindConflicts(changed, replacement);
+        Assert.True(conflicts.Count > 0 || NotInBaseline.Contains(name), $"SettingsBaseline lacks {name}.");
+
+        Assert.True(new SettingsForm(changed).Change == SettingsChange.None, $"SettingsForm does not show the stored {name}.");
+        var form = new SettingsForm(opened);
+        form.Rebase(changed);
+        Assert.True(form.Change == SettingsChange.None, $"SettingsForm.Rebase lacks {name}, so Save anyway would undo it.");
+    }
+
+    private static PropertyInfo? FindText<T>(string name) =>
+        Array.Find(typeof(T).GetProperties(), property => property.PropertyType == typeof(string) && JsonName(property) == name);
+
+    private static SettingsChange RemovalOf(string name) => Parse(new JsonObject { [name] = null });
+
     private static string JsonName(PropertyInfo property) =>
         property.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? JsonNamingPolicy.SnakeCaseLower.ConvertName(property.Name);
 
@@ -204,11 +416,17 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     private static SettingsChange Parse(JsonObject body) => PutBody.Read(JsonSerializer.SerializeToElement(body)).Change;
 
+    private async Task<string> CreateBlankAsync()
+    {
+        var id = $"customer-{Guid.NewGuid():N}";
+        await _node.CreateAsync(id, Url);
+        return id;
+    }
+
     /// <summary>Creates a subscription, then changes the setting.</summary>
     private async Task<string> CreateAsync(string name)
     {
-        var id = $"{name}-{Guid.NewGuid():N}";
-        await _node.CreateAsync(id, Url);
+        var id = await CreateBlankAsync();
         var before = await ReadAsync(id);
         await PutAsync(id, SampleOf(name));
         Assert.NotEqual(before, await ReadAsync(id));
@@ -219,6 +437,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     private Task<Result<T>> AskAsync<T>(ISubscriptionMessage<T> query)
         where T : class => _node.Services.GetRequiredService<SubscriptionClient>().AskAsync(query, default);
+
+    private async Task<SubscriptionView> ViewAsync(string id) => (await AskAsync(new GetSubscription(id))).Value!;
 
     /// <summary>The stored settings, with their secrets decrypted.</summary>
     private async Task<SubscriptionSettings> ReadAsync(string id) =>

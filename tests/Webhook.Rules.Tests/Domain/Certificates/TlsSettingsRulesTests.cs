@@ -101,6 +101,15 @@ public sealed class TlsSettingsRulesTests
     }
 
     [Fact]
+    public void A_private_key_that_is_given_as_the_trusted_CA_is_rejected_with_advice()
+    {
+        var rejection = Normalize(SettingsChange.None with { TrustedCa = Root.Key }).Rejection;
+
+        Assert.Equal((CommandError.Invalid, "trusted_ca"), (rejection?.Reason, rejection?.Field));
+        Assert.Contains("private key", rejection!.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_chain_follows_signatures_when_a_CA_was_renewed_with_a_new_key()
     {
         var renewedRoot = TestCertificate.Create("Root", isCa: true, days: 900);

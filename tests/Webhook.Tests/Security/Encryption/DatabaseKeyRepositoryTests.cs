@@ -1,5 +1,9 @@
 using System.Xml.Linq;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Domain;
+using Webhook.Domain.Events;
+using Webhook.Persistence;
 
 namespace Webhook.Tests.Security.Encryption;
 
@@ -22,5 +26,26 @@ public sealed class DatabaseKeyRepositoryTests
             node.ReadAll();
             Assert.Equal(keys, new DatabaseKeyRepository(database, _ => null).ReadAll());
         }
+    }
+
+    [Fact]
+    public async Task Key_that_a_failover_has_lost_is_back_as_soon_as_a_subscriptions_state_is_restored()
+    {
+        using var folder = new TempFolder();
+        var database = folder.OpenDatabase();
+        await DatabaseSchema.CreateAsync(database, []);
+        var keys = new KeyRing(new SecretsOptions(), dataFolder: null, database);
+        var otherNode = new DatabaseKeyRepository(database, _ => null);
+        keys.Read();
+        await database.ExecuteAsync("DELETE FROM webhook_keys", []);
+        Assert.Empty(otherNode.ReadAll());
+        var created = new SubscriptionCreated(1, new("https://example.com/hook", null, 1, null, null, null), default);
+        var lost = new SubscriptionSnapshot(SubscriptionRules.Apply(SubscriptionState.Initial, created), []);
+        using var records = new LostRecords(database, keys, TimeProvider.System);
+
+        var decision = await records.RepairAsync("customer-1", lost, Lineage.None);
+
+        Assert.Equal(Repair.Restore, decision.Repair);
+        Assert.Single(otherNode.ReadAll());
     }
 }

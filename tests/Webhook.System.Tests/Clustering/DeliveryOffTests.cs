@@ -48,9 +48,13 @@ public sealed class DeliveryOffTests(SharedPostgres postgres, Chromium chromium)
         await Eventually.TrueAsync(() => endpoint.Has("acme", "event-1"), "the event is delivered without a request that wakes it");
     }
 
+    [Fact]
+    public Task A_node_that_delivers_stays_out_of_a_cluster_with_delivery_off() =>
+        Nodes_that_differ_in_whether_they_deliver_never_form_a_cluster(firstDelivers: false);
+
     [Theory]
     [InlineData(true)]
-    [InlineData(false)]
+    [Trait("Category", "Gate")]
     public async Task Nodes_that_differ_in_whether_they_deliver_never_form_a_cluster(bool firstDelivers)
     {
         var database = await postgres.NewDatabaseAsync();

@@ -30,6 +30,7 @@ public sealed class TimelineGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Gate")]
     public async Task Statements_stay_on_the_promoted_server_and_fail_with_advice_while_only_the_old_primary_is_up()
     {
         var database = Open($"{_first.WithStandby(_second).ConnectionString};Command Timeout=4");

@@ -21,8 +21,8 @@ public abstract class ActorSpec : TestKit
     protected static readonly TimeSpan PassivateAfter = TimeSpan.FromMinutes(2);
     protected static readonly TimeSpan Retention = TimeSpan.FromDays(3);
 
-    private static readonly Config Virtual = ConfigurationFactory.ParseString("""
-        akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit"
+    private static readonly Config Virtual = ConfigurationFactory.ParseString($"""
+        akka.scheduler.implementation = "{typeof(VirtualScheduler).AssemblyQualifiedName}"
         akka.loglevel = WARNING
         # AwaitCondition polls only ten times within this timeout, so use AwaitAssert.
         akka.test.single-expect-default = 10s
@@ -84,7 +84,7 @@ public abstract class ActorSpec : TestKit
 
     protected ITestJournal Journal => TestJournal.FromRef(Akka.Persistence.Persistence.Instance.Apply(Sys).JournalFor(null));
 
-    protected TestScheduler Time => (TestScheduler)Sys.Scheduler;
+    protected VirtualScheduler Time => (VirtualScheduler)Sys.Scheduler;
 
     /// <summary>Events that wait for the journal.</summary>
     protected int Admitted => AdmittedEvents - Services.Admission.CurrentCount;

@@ -20,7 +20,8 @@ internal static class SubscriptionEndpoints
             .WithName("PutSubscription").Requires(Operation.ChangeSettings).WithSummary("Create or update a subscription")
             .WithDescription(
                 "An update keeps the settings that you omit. Reactivating a cancelled subscription drops them, and `warning` "
-                    + "names them. Set `pause` to hold back its queued events until the settings are complete.")
+                    + "names them. Set `pause` to hold back its queued events until the settings are complete. "
+                    + "The id has 1 to 128 characters of `A-Z a-z 0-9 . _ -`, and starts with a letter or digit.")
             .Accepts<PutBody>("application/json").Produces<SubscriptionView>()
             .Produces<SubscriptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status422UnprocessableEntity);

@@ -87,21 +87,14 @@ public static class StatusRules
             return true;
         }
 
-        if (!IsInterrupted(facts) || facts is not { Queued: > 0, FailingSince: { } since })
+        var hasFailingEvents = IsInterrupted(facts) && facts.Queued > 0;
+        if (hasFailingEvents && facts.FailingSince is { } since)
         {
-            return false;
+            var retryPeriod = policy.Interval * Math.Max(1, policy.Retries);
+            return StoredTime.HasElapsed(since, retryPeriod, KnownFailingUntil(facts, since, policy, now));
         }
 
-        var until = now;
-        if (facts.DueAt is { } due && since <= due && due < now)
-        {
-            // The time since an attempt became overdue says nothing about the endpoint. A pause can renew the due time
-            // without an attempt, so the last attempt limits it too.
-            var regularRetry = facts.LastAttemptAt + policy.Interval;
-            until = since <= regularRetry && regularRetry < due ? regularRetry.Value : due;
-        }
-
-        return StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), until);
+        return false;
     }
 
     /// <summary>Whether the next attempt awaits memory, or has been due for longer than a slow endpoint can explain.</summary>
@@ -115,6 +108,30 @@ public static class StatusRules
 
         var cutoff = now - (policy.Timeout * MaxTimeoutsPerFailure);
         return view.NextDueAt < cutoff && attempts.All(attempt => attempt.EndedAt < cutoff);
+    }
+
+    /// <summary>The time since an attempt became overdue says nothing about the endpoint, so it does not count.</summary>
+    private static DateTimeOffset KnownFailingUntil(
+        StatusFacts facts, DateTimeOffset since, DeliveryPolicy policy, DateTimeOffset now)
+    {
+        if (facts.DueAt is not { } due)
+        {
+            return now;
+        }
+
+        var isOverdue = since <= due && due < now;
+        if (!isOverdue)
+        {
+            return now;
+        }
+
+        // A pause can renew the due time without an attempt, so the last attempt is a limit too.
+        if (facts.LastAttemptAt + policy.Interval is { } regularRetry && since <= regularRetry && regularRetry < due)
+        {
+            return regularRetry;
+        }
+
+        return due;
     }
 
     private static string Summarize(StatusFacts facts, IReadOnlyList<SubscriptionProblem> problems) => facts switch
@@ -145,13 +162,23 @@ public static class StatusRules
     };
 
     /// <summary>While the queue is draining, as in a backfill, senders retry and nothing is lost.</summary>
-    private static SubscriptionProblem? FullQueue(StatusFacts facts) =>
-        !facts.IsFull ? null : new(ProblemKind.QueueFull, "The queue is full.")
+    private static SubscriptionProblem? FullQueue(StatusFacts facts)
+    {
+        if (!facts.IsFull)
+        {
+            return null;
+        }
+
+        var isWorking = facts.Phase is Phase.Idle or Phase.Delivering && facts.FailingSince is null;
+        var hasEventsToSend = facts.Queued != facts.Deferred;
+        var isDraining = isWorking && hasEventsToSend;
+        var hasRejections = facts.Rejected is not null;
+        return new(ProblemKind.QueueFull, "The queue is full.")
         {
             Count = facts.Queued + facts.Parked,
-            IsSevere = facts.Queued == facts.Deferred
-                || facts is not { Phase: Phase.Idle or Phase.Delivering, FailingSince: null, Rejected: null },
+            IsSevere = hasRejections || !isDraining,
         };
+    }
 
     private static SubscriptionProblem? Rejections(RejectionSummary? rejected) =>
         rejected is null ? null : new(ProblemKind.Rejected, $"{rejected.Describe()}.")

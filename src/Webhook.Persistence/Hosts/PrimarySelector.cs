@@ -94,6 +94,11 @@ internal sealed partial class PrimarySelector(HostList hosts, Func<string, Task>
 
     private static bool HasPassed(Task<Check> check) => check is { IsCompleted: true, Result.Failure: null };
 
+    private static bool HasResponded(Task<Check> check) => check is { IsCompleted: true, Result.HasResponded: true };
+
+    private static bool IsFormerPrimary(Task<Check> check) =>
+        check is { IsCompleted: true, Result.Failure: OlderTimelineException };
+
     /// <summary>A server's own error says most. That a standby is read-only says more than that the primary is down.</summary>
     private static Exception ChooseFailure(IEnumerable<Check> checks) =>
         checks.OrderByDescending(check => check.HasResponded).ThenBy(check => check.Failure is NoPrimaryException)
@@ -132,8 +137,9 @@ internal sealed partial class PrimarySelector(HostList hosts, Func<string, Task>
 
         // The current host stays in use, because its open connections may still work. But if only a former primary responds,
         // statements must fail with that explanation.
-        if (checks.Any(check => check is { IsCompleted: true, Result.Failure: OlderTimelineException })
-            && checks[0] is not { IsCompleted: true, Result: { HasResponded: true, Failure: not OlderTimelineException } })
+        var hasFoundFormerPrimary = checks.Any(IsFormerPrimary);
+        var isCurrentHostLost = !HasResponded(checks[0]) || IsFormerPrimary(checks[0]);
+        if (hasFoundFormerPrimary && isCurrentHostLost)
         {
             _primary = null;
         }

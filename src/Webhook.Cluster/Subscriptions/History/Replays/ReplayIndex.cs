@@ -18,7 +18,8 @@ internal sealed class ReplayIndex(JournalReader journal)
 
     private static readonly TimeSpan CacheTime = TimeSpan.FromMinutes(10);
 
-    private static readonly string[] Replays = [JournalRecords.DeliveredEventReplayed, JournalRecords.NumberedEventReplayed];
+    private static readonly string[] DeliveredEventReplays =
+        [JournalRecords.DeliveredEventReplayed, JournalRecords.NumberedEventReplayed];
 
     private readonly Lock _lock = new();
 
@@ -83,7 +84,7 @@ internal sealed class ReplayIndex(JournalReader journal)
 
     private async Task ReadAsync(CachedRange range, long from, long to, CancellationToken cancellation)
     {
-        await foreach (var row in journal.ReadAsync(new(range.SubscriptionId, from, to, Replays), cancellation))
+        await foreach (var row in journal.ReadAsync(new(range.SubscriptionId, from, to, DeliveredEventReplays), cancellation))
         {
             if (ReadParts(row) is [DeliveredEventReplayed replayed])
             {

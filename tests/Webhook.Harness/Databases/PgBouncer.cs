@@ -6,7 +6,7 @@ using Webhook.Harness.Waiting;
 
 namespace Webhook.Harness.Databases;
 
-/// <summary>When a pooler gives a client's server connection to the next client.</summary>
+/// <summary>When PgBouncer returns a client's server connection to the pool.</summary>
 public enum PoolMode
 {
     /// <summary>When the client disconnects.</summary>
@@ -34,18 +34,18 @@ public sealed class PgBouncer : IAsyncDisposable
         process.BeginErrorReadLine();
     }
 
-    /// <summary>The database that it was started for, as nodes reach it through the pooler.</summary>
+    /// <summary>The database, with a connection string that goes through PgBouncer.</summary>
     public NodeDatabase Database { get; }
 
-    /// <summary>Starts one with the settings that its package has, but for these.</summary>
-    /// <param name="behind">The database that it connects to.</param>
-    /// <param name="mode">When clients share a server connection.</param>
-    /// <param name="connections">How many server connections it has; each client's next transaction gets the one that rested longest.</param>
-    /// <exception cref="TimeoutException">It did not answer in time; the message holds what it printed.</exception>
-    public static async Task<PgBouncer> StartAsync(NodeDatabase behind, PoolMode mode, int connections)
+    /// <summary>Starts PgBouncer on a free port, and waits until it accepts connections.</summary>
+    /// <param name="backend">The PostgreSQL database that PgBouncer connects to.</param>
+    /// <param name="mode">The pooling mode.</param>
+    /// <param name="connections">The pool size. Server connections are used in round-robin order.</param>
+    /// <exception cref="TimeoutException">PgBouncer did not start in time. The message contains its output.</exception>
+    public static async Task<PgBouncer> StartAsync(NodeDatabase backend, PoolMode mode, int connections)
     {
-        ArgumentNullException.ThrowIfNull(behind);
-        var server = new NpgsqlConnectionStringBuilder(behind.ConnectionString);
+        ArgumentNullException.ThrowIfNull(backend);
+        var server = new NpgsqlConnectionStringBuilder(backend.ConnectionString);
         var port = Ports.Free();
         var folder = Directory.CreateTempSubdirectory("webhook-pgbouncer-").FullName;
         var settings = Path.Combine(folder, "pgbouncer.ini");
@@ -64,14 +64,20 @@ public sealed class PgBouncer : IAsyncDisposable
             max_client_conn = 1000
             server_round_robin = 1
             """);
-        string[] words = [.. ServiceUser.Launcher, "pgbouncer", settings];
+        string[] command = [.. ServiceUser.Launcher, "pgbouncer", settings];
         await ServiceUser.OwnAsync(folder);
-        var process = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardError = true, WorkingDirectory = "/" })!;
-        var pooled = new NpgsqlConnectionStringBuilder(behind.ConnectionString) { Host = IPAddress.Loopback.ToString(), Port = port };
+        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardError = true, WorkingDirectory = "/" };
+        var process = Process.Start(start)!;
+        var pooled = new NpgsqlConnectionStringBuilder(backend.ConnectionString)
+        {
+            Host = IPAddress.Loopback.ToString(),
+            Port = port,
+        };
         var pooler = new PgBouncer(folder, process, NodeDatabase.PostgreSql(pooled.ConnectionString));
         try
         {
-            await Eventually.TrueAsync(pooler.AnswersAsync, () => $"PgBouncer answers; it printed:\n{pooler._output}", StartTimeout);
+            await Eventually.TrueAsync(
+                pooler.AcceptsConnectionsAsync, () => $"PgBouncer accepts connections. Output:\n{pooler._output}", StartTimeout);
             return pooler;
         }
         catch
@@ -81,7 +87,7 @@ public sealed class PgBouncer : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends it, and the connections through it.</summary>
+    /// <summary>Stops PgBouncer, which closes its connections.</summary>
     public async ValueTask DisposeAsync()
     {
         _process.Send(Signal.Terminate);
@@ -94,7 +100,7 @@ public sealed class PgBouncer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task<bool> AnswersAsync()
+    private async Task<bool> AcceptsConnectionsAsync()
     {
         try
         {

@@ -3,11 +3,11 @@ using System.Diagnostics;
 
 namespace Webhook.Tests.Released;
 
-/// <summary>tests/Webhook.ReleasedSender as a process: a program that was built with a released package.</summary>
+/// <summary>Runs tests/Webhook.ReleasedSender, a sender that is built against a released version's packages.</summary>
 internal sealed class ReleasedSender : IAsyncDisposable
 {
-    private readonly ConcurrentDictionary<string, TaskCompletionSource<string>> _waiting = new();
-    private readonly Lock _writing = new();
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<string>> _pendingReceipts = new();
+    private readonly Lock _inputLock = new();
     private readonly Process _process;
     private readonly Task _reading;
 
@@ -19,7 +19,7 @@ internal sealed class ReleasedSender : IAsyncDisposable
 
     public static async Task<ReleasedSender> StartAsync(string version, params IEnumerable<string> contactPoints)
     {
-        var start = new ProcessStartInfo("dotnet", [await ProgramOfAsync(version), .. contactPoints])
+        var start = new ProcessStartInfo("dotnet", [await BuildAsync(version), .. contactPoints])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -31,12 +31,12 @@ internal sealed class ReleasedSender : IAsyncDisposable
     public static Task<ReleasedSender> StartOutboxAsync(string version, string file, params IEnumerable<string> contactPoints) =>
         StartAsync(version, ["--outbox", file, .. contactPoints]);
 
-    /// <summary>Hands over <see cref="Lessons.Sample"/>; gives the receipt's type, or the reason of a rejection.</summary>
+    /// <summary>Sends <see cref="Lessons.Sample"/>. Returns the receipt's type, or the reason for a rejection.</summary>
     public async Task<string> SendAsync(string subscription, string eventId)
     {
         var receipt = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Assert.True(_waiting.TryAdd($"{subscription} {eventId}", receipt), $"{eventId} is under way already");
-        lock (_writing)
+        Assert.True(_pendingReceipts.TryAdd($"{subscription} {eventId}", receipt), $"{eventId} is already in flight");
+        lock (_inputLock)
         {
             _process.StandardInput.WriteLine($"{subscription} {eventId}");
             _process.StandardInput.Flush();
@@ -45,7 +45,7 @@ internal sealed class ReleasedSender : IAsyncDisposable
         return await receipt.Task.WaitAsync(TimeSpan.FromMinutes(3));
     }
 
-    /// <summary>The program ends when it has all its receipts.</summary>
+    /// <summary>Closes the sender's input, after which it waits for its outstanding receipts and exits.</summary>
     public async ValueTask DisposeAsync()
     {
         _process.StandardInput.Close();
@@ -62,7 +62,7 @@ internal sealed class ReleasedSender : IAsyncDisposable
         _process.Dispose();
     }
 
-    private static async Task<string> ProgramOfAsync(string version)
+    private static async Task<string> BuildAsync(string version)
     {
         var project = Repository.PathOf("tests", "Webhook.ReleasedSender");
         var sources = string.Concat(Directory.GetFiles(project).Order(StringComparer.Ordinal).Select(File.ReadAllText))
@@ -77,7 +77,7 @@ internal sealed class ReleasedSender : IAsyncDisposable
         while (await _process.StandardOutput.ReadLineAsync() is { } line)
         {
             var end = line.LastIndexOf(' ');
-            if (end > 0 && _waiting.TryRemove(line[..end], out var receipt))
+            if (end > 0 && _pendingReceipts.TryRemove(line[..end], out var receipt))
             {
                 receipt.SetResult(line[(end + 1)..]);
             }

@@ -40,8 +40,12 @@ internal static class DashboardSetup
         services.AddScoped(s =>
         {
             var session = s.GetRequiredService<AuthenticationStateProvider>();
-            return new Caller(Via.Dashboard, async () => (await session.GetAuthenticationStateAsync()).User);
+            return new Caller(Via.Dashboard, async () => (await session.GetAuthenticationStateAsync()).User)
+            {
+                OnChange = s.GetRequiredService<LiveUpdates>().OnAction,
+            };
         });
+        services.AddScoped<LiveUpdates>();
         services.AddScoped<Drafts>();
         services.AddScoped<PageActions>();
         services.AddSingleton<IHttpContextFactory, EncodedFragments>();

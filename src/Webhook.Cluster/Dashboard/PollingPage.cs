@@ -10,6 +10,18 @@ public abstract class PollingPage : CancellableComponent
 
     protected virtual TimeSpan Period => TimeSpan.FromSeconds(1);
 
+    /// <summary>When the data was read; null until the page has loaded.</summary>
+    protected DateTimeOffset? UpdatedAt { get; set; }
+
+    /// <summary>Whether the next tick refreshes the page.</summary>
+    protected virtual bool IsRefreshDue => Live.IsRefreshing || Failed || UpdatedAt is null;
+
+    [Inject]
+    protected TimeProvider Clock { get; set; } = null!;
+
+    [Inject]
+    private protected LiveUpdates Live { get; set; } = null!;
+
     [Inject]
     private ILoggerFactory Logs { get; set; } = null!;
 
@@ -34,6 +46,7 @@ public abstract class PollingPage : CancellableComponent
             {
                 apply();
                 Failed = false;
+                UpdatedAt = Clock.GetUtcNow();
             }
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
@@ -56,7 +69,7 @@ public abstract class PollingPage : CancellableComponent
         {
             while (await timer.WaitForNextTickAsync(Disposed))
             {
-                await InvokeAsync(RefreshAsync);
+                await InvokeAsync(() => IsRefreshDue ? RefreshAsync() : Task.CompletedTask);
             }
         }
         catch (OperationCanceledException)

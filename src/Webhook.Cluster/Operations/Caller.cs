@@ -12,6 +12,9 @@ internal sealed record Caller(Via Via, Func<Task<ClaimsPrincipal>> GetUserAsync)
     /// <summary>The validated invitation that the caller presented, if any.</summary>
     public Invitation? Invitation { get; init; }
 
+    /// <summary>Called after each of the caller's operations that may have changed something.</summary>
+    public Action? OnChange { get; init; }
+
     public static Caller From(HttpContext context, Via via) => new(via, () => Task.FromResult(context.User));
 
     public static ValueTask<Caller?> BindAsync(HttpContext context) => new(From(context, Via.Api));

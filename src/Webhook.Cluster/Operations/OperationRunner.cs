@@ -56,6 +56,10 @@ internal sealed class OperationRunner(
         finally
         {
             Record(caller, user, operation, target.Id, outcome);
+            if (operation.Name is not null)
+            {
+                caller.OnChange?.Invoke();
+            }
         }
     }
 

@@ -36,6 +36,8 @@
     latest = click;
     click.status.textContent = 'Copying …';
     const result = await copy(button).catch(() => button.dataset.blocked);
-    if (click === latest) click.status.textContent = result;
+    if (click !== latest) return;
+    click.status.textContent = result;
+    announce(click.status);
   }, true);
 })();

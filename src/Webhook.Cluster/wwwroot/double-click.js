@@ -1,5 +1,5 @@
-// Makes a double click act once, since the server disables a button only a round trip later. A button with the attribute
-// data-repeatable counts every click.
+// Makes a double click or a held key act once, since the server disables a button only a round trip later. A button with the
+// attribute data-repeatable counts every click.
 (() => {
   const MAX_RESPONSE_TIME = 3000;
 
@@ -29,8 +29,9 @@
   addEventListener('click', ignoreRepeat, true);
   for (const type of ['input', 'focusin']) addEventListener(type, () => { last = null; }, true);
 
-  // A menu handles these keys itself, without a click.
-  addEventListener('keydown', event => {
-    if (['Enter', ' '].includes(event.key) && event.target.matches('.mud-menu-item')) ignoreRepeat(event);
-  }, true);
+  // A held key would go on to answer the question that it has opened. It may still type and scroll.
+  const acts = ({ key, target }) => key === 'Escape'
+    || (key === 'Enter' && !target.matches('textarea'))
+    || (key === ' ' && target.matches('button, summary, [type=checkbox], .mud-menu-item'));
+  addEventListener('keydown', event => event.repeat && acts(event) && ignore(event), true);
 })();

@@ -7,8 +7,13 @@ const show = (id, text) => {
   byId(id).hidden = !text;
 };
 
+const report = (id, text) => {
+  show(id, text);
+  announce(byId(id));
+};
+
 const clearErrors = () => {
-  for (const alert of document.querySelectorAll('[role=alert]')) alert.hidden = true;
+  for (const error of document.querySelectorAll('.error')) show(error.id, null);
   for (const input of form.querySelectorAll('[aria-invalid]')) input.removeAttribute('aria-invalid');
 };
 
@@ -24,7 +29,10 @@ const post = async (step, fields = {}) => {
     const json = await response.json();
     if (response.ok) return json;
     const input = form.elements[json.field];
-    show(input ? `${input.id}-error` : 'error', json.detail ?? 'Something went wrong. Try again.');
+    const error = byId(input ? `${input.id}-error` : 'error');
+    show(error.id, json.detail ?? 'Something went wrong. Try again.');
+    // A field's error is spoken when the focus moves there.
+    if (!input || input === document.activeElement) announce(error);
     input?.setAttribute('aria-invalid', 'true');
     input?.focus();
     if (response.status === 410) {
@@ -32,7 +40,7 @@ const post = async (step, fields = {}) => {
       byId('gone').hidden = false;
     }
   } catch {
-    show('error', 'The request failed. Check your connection and try again.');
+    report('error', 'The request failed. Check your connection and try again.');
   }
   return null;
 };
@@ -43,14 +51,14 @@ const test = async () => {
   clearErrors();
   byId('test').disabled = true;
   byId('outcome').className = 'result tone-quiet';
-  show('outcome', 'Sending a test event …');
+  report('outcome', 'Sending a test event …');
   show('next', null);
   const outcome = await post('test');
   byId('test').disabled = false;
-  show('outcome', outcome?.text);
+  report('outcome', outcome?.text);
   if (!outcome) return;
   byId('outcome').className = `result tone-${outcome.tone}`;
-  show('next', outcome.tone === 'good'
+  report('next', outcome.tone === 'good'
     ? 'Results will be delivered as learners complete lessons. In the portal, you can follow deliveries and check your endpoint.'
     : 'Your settings are saved. Check that your endpoint has the signing secret. To correct the URL or the Authorization header, open the portal and choose Settings.');
 };
@@ -58,14 +66,14 @@ const test = async () => {
 const verify = async () => {
   const notice = await post('verify');
   byId('verification').className = `result tone-${notice?.tone}`;
-  show('verification', notice?.text);
+  report('verification', notice?.text);
 };
 
 const showCreated = step => {
   form.hidden = true;
   byId('created').hidden = false;
   byId('portal').href = portalOf(step);
-  show('warning', step.warning);
+  report('warning', step.warning);
   byId('secret').value = step.secret ?? '';
   byId('signing').hidden = byId('secret-shown').hidden = !step.secret;
   byId('secret-gone').hidden = !!step.secret;
@@ -77,6 +85,7 @@ const showCreated = step => {
   const heading = document.querySelector('h1');
   heading.textContent = 'Webhook created';
   heading.focus();
+  announce(byId('secret-shown'));
 };
 
 form.addEventListener('submit', async event => {
@@ -106,6 +115,7 @@ for (const row of document.querySelectorAll('.copy')) {
       input.focus();
       status.textContent = 'Clipboard access is blocked. Copy the selected text manually.';
     }
+    announce(status);
   });
 }
 

@@ -17,7 +17,8 @@
     }
 
     event.stopImmediatePropagation();
-    alert ??= control.appendChild(Object.assign(document.createElement('p'), { className: 'too-long', role: 'alert' }));
+    alert ??= control.appendChild(Object.assign(document.createElement('p'), { className: 'too-long' }));
+    alert.dataset.announce ??= '';
     alert.textContent = (field.dataset.tooLong ?? DEFAULT_MESSAGE).replace('{length}', field.value.length);
   };
   for (const type of ['input', 'change']) addEventListener(type, withhold, true);
@@ -32,13 +33,15 @@
 
   // The server would save the field's previous text. Enter in a form also clicks its submit button.
   addEventListener('click', event => {
-    const dialog = event.target.closest('[type=submit], [data-saves]')?.closest('.mud-dialog');
+    const dialog = event.target.closest('.mud-dialog-actions :is([type=submit], [data-saves])')?.closest('.mud-dialog');
     const field = dialog?.querySelector('.mud-input-control:has(.too-long) .mud-input-slot:enabled');
     if (!field) return;
     event.preventDefault();
     event.stopImmediatePropagation();
     field.closest('details')?.setAttribute('open', '');
     field.focus({ preventScroll: true });
-    field.closest('.mud-input-control').scrollIntoView({ block: 'center' });
+    const control = field.closest('.mud-input-control');
+    control.scrollIntoView({ block: 'center' });
+    announce(control.querySelector('.too-long'));
   }, true);
 })();

@@ -19,14 +19,18 @@
       for (const type of ['input', 'change']) field.dispatchEvent(new Event(type, { bubbles: true }));
     }
     // Searches and filters are in the URL. Navigating would close a dialog.
-    if (!document.querySelector('.mud-dialog')) Blazor.navigateTo(location.href, { replaceHistoryEntry: true });
+    if (!topDialog()) Blazor.navigateTo(location.href, { replaceHistoryEntry: true });
   };
 
   // A modal notice would swallow the middle of a value that is being typed. So fields keep working, without Blazor.
   const show = isModal => {
     notice.close();
-    if (isModal) notice.showModal();
-    else notice.open = true;
+    if (isModal) {
+      notice.showModal();
+    } else {
+      notice.open = true;
+      announce(notice);
+    }
   };
   for (const type of ['input', 'change', 'keydown', 'keyup', 'blur', 'click', 'submit']) {
     document.addEventListener(type, event => {

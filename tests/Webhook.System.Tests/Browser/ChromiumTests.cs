@@ -11,6 +11,12 @@ public sealed class ChromiumTests(Chromium chromium) : IClassFixture<Chromium>
         window.AssertQuiet();
         await window.AssertNoSidewaysScrollAsync();
         await window.AssertAccessibleAsync();
+        await window.Page.SetContentAsync("""
+            <html lang='en'><title>small</title><style>button { width: 12px; height: 12px; padding: 0; }</style>
+            <main><h1>Small</h1><button aria-label='Yes'></button><button aria-label='No'></button></main></html>
+            """);
+        var tooSmall = await Assert.ThrowsAnyAsync<Xunit.Sdk.XunitException>(window.AssertAccessibleAsync);
+        Assert.Contains("target-size", tooSmall.Message, StringComparison.Ordinal);
         await window.Page.SetContentAsync("<html><main style='width:800px'><button></button><script>throw new Error('broken')</script></main></html>");
         Assert.ThrowsAny<Xunit.Sdk.XunitException>(window.AssertQuiet);
         await Assert.ThrowsAsync<TimeoutException>(() => window.AssertNoSidewaysScrollAsync(seconds: 1));

@@ -70,7 +70,7 @@ public sealed class CopyButtonTests(DashboardCluster cluster, Chromium chromium)
 
         await Window.By(AriaRole.Button, "Copy link").ClickAsync();
 
-        await Expect(Window.Page.GetByText("is blocked")).ToContainTextAsync("/subscriptions/copy-3?event=lesson-1");
+        await Expect(Window.Text("is blocked")).ToContainTextAsync("/subscriptions/copy-3?event=lesson-1");
         await Window.ShootAsync("copy-blocked", isWhole: false);
     }
 

@@ -33,7 +33,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("refuses"));
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Window.SaysAsync("Changes saved");
-        await Expect(Window.Page.GetByText("customer's link")).ToHaveCountAsync(0);
+        await Expect(Window.Text("customer's link")).ToHaveCountAsync(0);
         Window.AssertQuiet();
         await Customers.ChangedAsync("linked-1", "change of settings", by: "customer's link");
 
@@ -69,7 +69,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("\"who\": \"Sample Sampleson\"");
         await Window.AssertAccessibleAsync();
         await Window.LeaveDialogAsync("Save");
-        await Window.Page.GetByText("Credentials and details").ClickAsync();
+        await Window.Text("Credentials and details").ClickAsync();
         await Window.SaysAsync("{who: user.name}");
         var view = await Customers.ViewAsync("linked-4");
         Assert.True(view.GetProperty("secret_set").GetBoolean());
@@ -100,7 +100,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.LeaveDialogAsync("Cancel");
         Assert.False((await Customers.ViewAsync("linked-5")).TryGetProperty("previous_secret_until", out _));
 
-        await Window.Page.GetByText("Credentials and details").ClickAsync();
+        await Window.Text("Credentials and details").ClickAsync();
         await Window.SaysAsync("Set (hidden)");
         await Window.OpenDialogAsync("Settings");
         await Window.By(AriaRole.Button, "Rotate secret").ClickAsync();

@@ -54,7 +54,7 @@ internal sealed class Customers(INode node)
     {
         await UntilAsync(id, v => v.GetProperty("phase").GetString() == phase, $"it is {phase}");
         var badge = phase switch { "Idle" or "Delivering" => "Healthy", "Waiting" => "Failing", _ => phase };
-        await window.Page.Locator("h1 .phase", new() { HasText = badge }).WaitForAsync();
+        await window.Page.Locator(".subscription .phase", new() { HasText = badge }).WaitForAsync();
     }
 
     /// <summary>Creates a portal link and returns its path and token.</summary>

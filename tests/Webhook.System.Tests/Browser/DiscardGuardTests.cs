@@ -12,7 +12,7 @@ public sealed class DiscardGuardTests(DashboardCluster cluster, Chromium chromiu
 
     private ILocator Dialogs => Window.Page.GetByRole(AriaRole.Dialog);
 
-    private ILocator Question => Window.Page.GetByText("Discard your changes?");
+    private ILocator Question => Window.Text("Discard your changes?");
 
     public void Dispose() => Link.Dispose();
 
@@ -146,12 +146,110 @@ public sealed class DiscardGuardTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("who");
     }
 
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Escape_and_Back_ask_while_a_new_signing_secret_is_shown()
+    {
+        await Customers.CreateAsync("guarded-7", Endpoint.UrlOf("well"));
+        await OpenSettingsAsync("guarded-7");
+        var secret = Window.By(AriaRole.Region, "New signing secret");
+        await Window.By(AriaRole.Button, "Create secret").PressAsync("Enter");
+        await Expect(secret).ToBeFocusedAsync();
+
+        await PressAsync("Escape");
+        await Expect(Window.By(AriaRole.Button, "Keep open")).ToBeFocusedAsync();
+        await Expect(Window.Page.Locator(".discard")).ToContainTextAsync("already active");
+        await PressAsync("Enter");
+        await Expect(secret).ToBeFocusedAsync();
+        Assert.Equal(0, await Window.Page.EvaluateAsync<int>("sessionStorage.length"));
+
+        await GoBackAsync();
+        await Window.LeaveDialogAsync("Close anyway");
+    }
+
+    [Theory]
+    [InlineData(320, 640)]
+    [InlineData(BrowserWindow.Desk, 900)]
+    public async Task The_question_hides_the_other_buttons_without_taking_their_place_and_an_edit_ends_it(int width, int height)
+    {
+        await Window.SignInAsync(DashboardCluster.Key);
+        await Window.Page.SetViewportSizeAsync(width, height);
+        await Customers.CreateAsync("guarded-8", Endpoint.UrlOf("well"));
+        await Window.GoAsync("/subscriptions");
+        await Window.OpenDialogAsync("New subscription");
+        await Window.Labelled("ID").FillAsync("half");
+        var cancel = (await Window.By(AriaRole.Button, "Cancel").BoundingBoxAsync())!;
+
+        await PressAsync("Escape");
+
+        await Expect(Dialogs.GetByRole(AriaRole.Button)).ToHaveTextAsync(["Keep editing", "Discard"]);
+        var discard = (await Window.By(AriaRole.Button, "Discard").BoundingBoxAsync())!;
+        Assert.True(discard.Y + discard.Height <= cancel.Y, "the question's buttons are above the place where Cancel was");
+
+        await Window.Labelled("ID").PressAsync("2");
+        await Expect(Dialogs.GetByRole(AriaRole.Button)).ToHaveTextAsync(["Cancel", "Create"]);
+        await Expect(Window.Labelled("ID")).ToBeFocusedAsync();
+    }
+
+    [Theory]
+    [InlineData("offline")]
+    [InlineData("crashed")]
+    [InlineData("revoked")]
+    public async Task Back_leaves_a_form_that_the_server_can_no_longer_close_and_the_draft_comes_back(string fault)
+    {
+        var id = $"guarded-9-{fault}";
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"));
+        await OpenSettingsAsync(id);
+        await Window.Labelled("Callback URL").FillAsync("https://example.com/half");
+        await Window.Page.WaitForFunctionAsync("() => sessionStorage.length > 0");
+        await CauseAsync(fault, id);
+
+        await Window.Page.GoBackAsync();
+        if (fault == "revoked")
+        {
+            // That press has returned to the subscription's URL, which says again that the session has ended.
+            await Window.Page.GoBackAsync();
+        }
+
+        await Window.Page.WaitForURLAsync("**/link");
+        await Window.Page.UnrouteAllAsync();
+        await Window.Page.GotoAsync("about:blank");
+        await Window.Page.GotoAsync(Link.Url + await Customers.LinkAsync(id));
+        if (fault == "revoked")
+        {
+            await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        }
+
+        await Expect(Window.Labelled("Callback URL")).ToHaveValueAsync("https://example.com/half");
+    }
+
+    private async Task CauseAsync(string fault, string id)
+    {
+        switch (fault)
+        {
+            case "offline":
+                await Window.Page.RouteAsync("**/_blazor/**", route => route.AbortAsync());
+                Link.Drop();
+                await Window.SaysAsync("Connection lost");
+                break;
+            case "crashed":
+                await Window.Page.EvaluateAsync("() => { window.focusError = () => { throw new Error('broken'); }; }");
+                await Window.Labelled("Authorization header").FillAsync(new string('a', 5_000));
+                await Window.By(AriaRole.Button, "Save").ClickAsync();
+                await Expect(Dialogs.GetByRole(AriaRole.Button, new() { Name = "Reload" })).ToBeVisibleAsync();
+                break;
+            default:
+                (await Cluster.Nodes[0].Api.DeleteAsync($"/v1/subscriptions/{id}/links")).EnsureSuccessStatusCode();
+                await Window.SaysAsync("Your session has ended");
+                break;
+        }
+    }
+
     private Task PressAsync(string key) => Window.Page.Keyboard.PressAsync(key);
 
     private async Task OpenSettingsAsync(string id)
     {
-        await Window.Page.GotoAsync(Link.Url + await Customers.LinkAsync(id));
-        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await Window.OpenPortalAsync(Link.Url + await Customers.LinkAsync(id));
         await Window.OpenDialogAsync("Settings");
     }
 
@@ -165,6 +263,6 @@ public sealed class DiscardGuardTests(DashboardCluster cluster, Chromium chromiu
     {
         await Window.Page.GoBackAsync();
         await Eventually.TrueAsync(
-            () => Window.Page.EvaluateAsync<bool>("history.state.dialog === true"), "the dialog has its history entry again");
+            () => Window.Page.EvaluateAsync<bool>("history.state?.dialog === true"), "the dialog has its history entry again");
     }
 }

@@ -38,7 +38,7 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
 
         await Button("Send test").DblClickAsync();
         await Window.SaysAsync("Test delivered");
-        await Expect(Window.Page.GetByText("Changes saved")).ToHaveCountAsync(0);
+        await Expect(Window.Text("Changes saved")).ToHaveCountAsync(0);
         await Window.LeaveDialogAsync("Close");
 
         await Window.Page.GetByRole(AriaRole.Searchbox).ClickAsync();
@@ -224,7 +224,7 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
         await Window.Labelled("Callback URL").EvaluateAsync("""
             field => {
               const url = field.value;
-              setInterval(() => {
+              window.typist = setInterval(() => {
                 field.value = url + Date.now();
                 field.dispatchEvent(new Event('input', { bubbles: true }));
               }, 25);
@@ -234,6 +234,12 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
         await Link.StallAsync(async () =>
         {
             await TypeAsync("0123456789");
+            if (exit == "Escape")
+            {
+                // Another edit would end the question.
+                await Window.Page.EvaluateAsync("clearInterval(typist)");
+            }
+
             await (exit == "Cancel" ? Button("Cancel").ClickAsync() : PressAsync(exit));
         });
         if (exit == "Escape")
@@ -272,6 +278,6 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
             await Window.SaysAsync("Connection lost");
             await (noticed?.Invoke() ?? Task.CompletedTask);
         });
-        await Expect(Window.Page.GetByText("Connection lost")).ToBeHiddenAsync();
+        await Expect(Window.Text("Connection lost")).ToBeHiddenAsync();
     }
 }

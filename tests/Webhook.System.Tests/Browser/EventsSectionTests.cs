@@ -83,7 +83,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.Labelled("From").FillAsync("2001-01-01T00:00");
         await Window.Labelled("To (optional)").FillAsync("2001-01-02T00:00");
         await Window.SaysAsync("No events to replay");
-        await Expect(Window.Page.GetByText("until now")).ToHaveCountAsync(0);
+        await Expect(Window.Text("until now")).ToHaveCountAsync(0);
         await Window.Labelled("To (optional)").FillAsync("");
         await Window.By(AriaRole.Button, "Replay 3 events").ClickAsync();
         await Window.SaysAsync("3 events queued for replay");
@@ -171,7 +171,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Customers.UntilAsync("events-4", v => v.GetProperty("delivered").GetInt64() == 2, "both are delivered");
         await OpenAsync("events-4");
         await Expect(Rows.First).ToContainTextAsync("A Sample Lesson");
-        await Window.Page.GetByText("Any date").ClickAsync();
+        await Window.Text("Any date").ClickAsync();
         await Window.Labelled("End date").FillAsync("2001-01-01");
         await Window.SaysAsync("No events in this date range");
         await Expect(Window.By(AriaRole.Link, "Acceptance")).ToHaveAttributeAsync("aria-current", "true");

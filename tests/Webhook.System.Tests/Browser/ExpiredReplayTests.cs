@@ -28,7 +28,7 @@ public sealed class ExpiredReplayTests(Chromium chromium) : IClassFixture<Chromi
         await window.SaysAsync("2 events in this range cannot be replayed");
         await window.AssertAccessibleAsync();
         await window.By(AriaRole.Button, "Replay 1 event").ClickAsync();
-        await Assertions.Expect(window.Page.GetByText("queued for replay").First).ToContainTextAsync("2 events");
+        await Assertions.Expect(window.Text("queued for replay").First).ToContainTextAsync("2 events");
 
         async Task DeliverAsync(string eventId)
         {

@@ -41,7 +41,7 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await Expect(Window.Labelled("Lesson IDs")).ToHaveValueAsync("100");
         await Window.Labelled("Lesson IDs").FillAsync("101");
         await Window.By(AriaRole.Button, "Save").ClickAsync();
-        await Window.Page.GetByRole(AriaRole.Dialog).GetByText("also leaves out the 2 events").WaitForAsync();
+        await Window.Page.GetByRole(AriaRole.Dialog).Locator(Window.Text("also leaves out the 2 events")).WaitForAsync();
         await Window.By(AriaRole.Button, "Correct filter").ClickAsync();
         await Window.Labelled("Lessons with a minimum score").CheckAsync();
         await Window.SaysAsync("Lessons without a score are still sent");

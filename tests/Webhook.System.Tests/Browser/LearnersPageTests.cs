@@ -38,13 +38,13 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.ShootAsync("learners-one-subscription");
         await Window.Labelled("Subscription ID").ClearAsync();
         await SearchAsync("Ines Okafor <INES@learners.example.com>");
-        await Expect(Window.Page.GetByText("Searched learners-1 for")).ToBeHiddenAsync();
+        await Expect(Window.Text("Searched learners-1 for")).ToBeHiddenAsync();
         await Window.SaysAsync("no such lesson here");
         await Window.SaysAsync("ID learners-7");
-        await Expect(Window.Page.GetByText("never sent")).ToBeHiddenAsync();
+        await Expect(Window.Text("never sent")).ToBeHiddenAsync();
         await Window.ShootAsync("learners-found");
-        await Window.Page.GetByText("If a result is not listed").ClickAsync();
-        await Expect(Window.Page.GetByText("never sent")).ToBeVisibleAsync();
+        await Window.Text("If a result is not listed").ClickAsync();
+        await Expect(Window.Text("never sent")).ToBeVisibleAsync();
         await Expect(Window.Page.Locator(".learner-events .phase")).ToHaveTextAsync(["Rejected", "Parked"]);
         Assert.EndsWith("/learners", Window.Page.Url, StringComparison.Ordinal);
         await Window.AssertAccessibleAsync();

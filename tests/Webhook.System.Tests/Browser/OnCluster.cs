@@ -15,7 +15,7 @@ public abstract class OnCluster(DashboardCluster cluster, Chromium chromium) : I
     {
         Endpoint = await ScriptedEndpoint.StartAsync(Customers.AnswerOf);
         Customers = new Customers(cluster.Nodes[0]);
-        Window = await chromium.OpenAsync(cluster.Nodes[0].Setup.Url);
+        Window = await OpenWindowAsync();
     }
 
     public async Task DisposeAsync()
@@ -23,4 +23,6 @@ public abstract class OnCluster(DashboardCluster cluster, Chromium chromium) : I
         await Window.DisposeAsync();
         await Endpoint.DisposeAsync();
     }
+
+    private protected Task<BrowserWindow> OpenWindowAsync() => chromium.OpenAsync(cluster.Nodes[0].Setup.Url);
 }

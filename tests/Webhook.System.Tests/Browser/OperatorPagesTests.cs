@@ -31,7 +31,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await ChangeAllAsync("Pause");
         Assert.Equal(("Paused", "Paused", "Idle"), (await PhaseAsync("bulk-1"), await PhaseAsync("bulk-2"), await PhaseAsync("besides-1")));
         var paused = Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Status" }).GetByRole(AriaRole.Link).Filter(new() { HasText = "Paused" });
-        await Window.Page.GetByText("Status: All").ClickAsync();
+        await Window.Text("Status: All").ClickAsync();
         await paused.ClickAsync();
         // The rows look the same before and after, so wait for the filter to become current.
         await Window.SaysAsync("Status: Paused");
@@ -120,7 +120,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         async Task ChooseAsync(string item)
         {
             await Window.OpenMenuAsync("More");
-            await Window.Page.GetByText(item).ClickAsync();
+            await Window.Text(item).ClickAsync();
         }
     }
 
@@ -151,7 +151,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         foreach (var verb in new[] { "Leave", "Down" })
         {
             await Window.OpenMenuAsync($"Actions for {Cluster.Nodes[2].ContactPoint}");
-            await Window.Page.GetByText($"{verb} …").ClickAsync();
+            await Window.Text($"{verb} …").ClickAsync();
             // Otherwise the dialog could fade in while axe is measuring contrast.
             await Window.Page.GetByRole(AriaRole.Dialog).WaitForAsync();
             await Window.AssertAccessibleAsync();
@@ -188,7 +188,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     private async Task ChangeAllAsync(string verb)
     {
         await Window.OpenMenuAsync("Bulk actions");
-        await Window.Page.GetByText($"{verb} all …").ClickAsync();
+        await Window.Text($"{verb} all …").ClickAsync();
         await Window.By(AriaRole.Button, $"{verb} 2 subscriptions").ClickAsync();
         await Window.SaysAsync("Finished. 2 of 2");
         await Window.AssertAccessibleAsync();

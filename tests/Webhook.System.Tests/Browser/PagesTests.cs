@@ -39,6 +39,8 @@ public sealed class PagesTests(DashboardCluster cluster, Chromium chromium) : IC
             await window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 900);
             await window.AssertNoSidewaysScrollAsync();
             await window.ShootAsync($"{name}-{theme}-{BrowserWindow.Hand}");
+            await window.Page.SetViewportSizeAsync(320, 900);
+            await window.AssertNoSidewaysScrollAsync();
             await window.Page.SetViewportSizeAsync(BrowserWindow.Desk, 900);
         }
 

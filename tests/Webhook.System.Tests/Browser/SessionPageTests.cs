@@ -44,7 +44,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await Customers.CreateAsync("helped-1", Endpoint.UrlOf("refuses"), events: 3);
         await Customers.UntilAsync("helped-1", v => v.GetProperty("parked").GetInt32() == 2, "two are parked");
         await Window.SignInAsync(DashboardCluster.SupportKey);
-        await Window.GoAsync("/subscriptions");
+        await Window.GoAsync("/subscriptions?search=helped-1");
         await Window.By(AriaRole.Link, "helped-1").ClickAsync();
         await Window.By(AriaRole.Button, "Show event lesson-1").First.ClickAsync();
         await Window.SaysAsync("so it is parked");
@@ -225,7 +225,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         async () => await Window.Page.EvaluateAsync<bool>("sessionStorage.getItem('settings-draft/ends-1') !== null") == expected,
         expected ? "the browser keeps what was typed" : "the browser keeps nothing");
 
-    private ILocator Phase => Window.Page.Locator("h1 .phase");
+    private ILocator Phase => Window.Page.Locator(".subscription .phase");
 
     private string UrlOf(string address) => new Uri(Cluster.Nodes[0].Setup.Url, "/").ToString().TrimEnd('/') + address;
 
@@ -236,7 +236,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await using (site)
         {
             await Window.Page.GotoAsync(site.Url);
-            await Window.Page.GetByText("look at this").ClickAsync();
+            await Window.Text("look at this").ClickAsync();
             await Expect(Window.Page).ToHaveURLAsync(new System.Text.RegularExpressions.Regex("127"));
         }
     }

@@ -60,8 +60,8 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
         await node.CreateAsync(Id, "https://example.com/hook");
         await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
         await window.GoAsync($"/subscriptions/{Id}");
-        await Expect(window.Page.Locator("h1")).ToContainTextAsync("Delivery off");
-        await Expect(window.Page.GetByText("no API keys")).ToHaveCountAsync(0);
+        await Expect(window.Page.Locator(".subscription")).ToContainTextAsync("Delivery off");
+        await Expect(window.Text("no API keys")).ToHaveCountAsync(0);
 
         var issued = await node.OkAsync(HttpMethod.Post, $"{Route}/link", "{}");
         await window.Page.GotoAsync(issued.GetProperty("link").GetString()!);

@@ -93,7 +93,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.Page.Keyboard.PressAsync("ArrowUp");
         Assert.Equal("4", await Window.Labelled("Max concurrent requests").InputValueAsync());
         await Window.By(AriaRole.Button, "Save").ClickAsync();
-        await Window.Page.GetByText("Credentials and details").ClickAsync();
+        await Window.Text("Credentials and details").ClickAsync();
         await Window.SaysAsync("Set (hidden)");
         await Window.SaysAsync("Up to 4");
         await Window.OpenDialogAsync("Settings");

@@ -70,7 +70,7 @@ public sealed class UrlFieldTests(DashboardCluster cluster, Chromium chromium) :
     {
         await Customers.CreateAsync("typed-2", Endpoint.UrlOf("well"));
         await OpenAsync("/subscriptions/typed-2?from=2020-01-01&to=nonsense");
-        await Window.Page.GetByText("From 1 Jan").ClickAsync();
+        await Window.Text("From 1 Jan").ClickAsync();
         await Expect(Window.Labelled("Start date")).ToHaveValueAsync("2020-01-01");
         await Window.Labelled("Start date").PressSequentiallyAsync("02022021", Slowly);
         await Window.Labelled("End date").FillAsync("2022-03-04");

@@ -18,9 +18,13 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     private static readonly string Axe = new BundledAxeScriptProvider().GetScript();
 
+    /// <summary>The chart's bars may be narrow, because the date filter does the same job.</summary>
     private const string SeriousViolations = """
         async () => {
-          const { violations } = await axe.run({ resultTypes: ['violations'] });
+          const rules = { 'target-size': { enabled: true } };
+          const { violations: found } = await axe.run({ resultTypes: ['violations'], rules });
+          const isBar = (rule, node) => rule.id === 'target-size' && document.querySelector(node.target).matches('.daily button');
+          const violations = found.map(v => ({ ...v, nodes: v.nodes.filter(n => !isBar(v, n)) })).filter(v => v.nodes.length > 0);
           return violations.filter(v => ['serious', 'critical'].includes(v.impact)).map(v => `${v.id}: ${v.help} at ${v.nodes.map(n => n.html).join(', ')}`);
         }
         """;
@@ -45,8 +49,11 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     public Task UnfoldAsync(string title) => Page.Locator("summary").GetByText(title, new() { Exact = true }).ClickAsync();
 
+    /// <summary>Finds text on the screen, without its copy for screen readers.</summary>
+    public ILocator Text(string text) => Page.GetByText(text).And(Page.Locator(":not([aria-live])"));
+
     /// <summary>Waits until the page says this somewhere.</summary>
-    public Task SaysAsync(string text) => Assertions.Expect(Page.GetByText(text).First).ToBeVisibleAsync();
+    public Task SaysAsync(string text) => Assertions.Expect(Text(text).First).ToBeVisibleAsync();
 
     /// <summary>Goes to a page of the dashboard and waits until it is live.</summary>
     public async Task GoAsync(string path)
@@ -114,6 +121,14 @@ public sealed class BrowserWindow : IAsyncDisposable
         await Labelled("API key").FillAsync(key);
         await By(AriaRole.Button, "Sign in").ClickAsync();
         await By(AriaRole.Heading, "Overview").WaitForAsync();
+    }
+
+    /// <summary>Opens a customer's portal link, and waits for the subscription's page.</summary>
+    public async Task OpenPortalAsync(string link)
+    {
+        await Page.GotoAsync(link);
+        await By(AriaRole.Button, "Open portal").ClickAsync();
+        await By(AriaRole.Button, "Settings").WaitForAsync();
     }
 
     /// <summary>Fails when the browser complained of anything so far.</summary>

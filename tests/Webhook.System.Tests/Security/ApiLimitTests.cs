@@ -46,7 +46,7 @@ public sealed class ApiLimitTests(SharedNode shared) : IClassFixture<SharedNode>
             "--Webhook:ApiKeys:0:Name=new", $"--Webhook:ApiKeys:0:Key={Key}", "--Webhook:ApiKeys:0:Role=operator");
         await Eventually.TrueAsync(
             async () => (await StatusesAsync("/link")).Contains(HttpStatusCode.TooManyRequests), "the anonymous burst is used up");
-        foreach (var path in new[] { "/dialogs.js", "/dashboard.css" })
+        foreach (var path in new[] { "/typing.js", "/dashboard.css" })
         {
             Assert.Equal([HttpStatusCode.OK], await StatusesAsync(path));
         }

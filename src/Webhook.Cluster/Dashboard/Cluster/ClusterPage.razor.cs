@@ -64,6 +64,12 @@ public sealed partial class ClusterPage
         }
     }
 
+    /// <summary>Even without live updates, the page waits for a node's removal, and for each node's first reply.</summary>
+    protected override bool IsRefreshDue =>
+        base.IsRefreshDue
+        || _pending.Count > 0
+        || _nodes.Any(node => node is { Member.Reachable: true, IsRemoved: false, HasReplied: false, IsSilent: false });
+
     /// <inheritdoc />
     protected override async Task<Action> ReadAsync(CancellationToken cancellation)
     {
@@ -77,6 +83,12 @@ public sealed partial class ClusterPage
             {
                 _pending.Remove((move, address));
                 _outcomes.Add(new Outcome(Severity.Success, $"{ShardText.HostPort(address)} {move.Ended}"));
+                Live.OnAction();
+            }
+
+            if (Summary.Tone != "good")
+            {
+                Live.FollowAction();
             }
         };
     }
@@ -85,9 +97,7 @@ public sealed partial class ClusterPage
     {
         var name = ShardText.HostPort(address);
         var here = address == _view!.Self ? " This node is serving your dashboard, so switch to another node afterwards." : "";
-        var agreed = await Dialogs.ShowMessageBoxAsync(
-            $"{move.Verb} {name}?", move.Confirmation + here, yesText: move.Verb, cancelText: "Cancel");
-        if (agreed != true)
+        if (!await ConfirmationDialog.AskAsync(Dialogs, $"{move.Verb} {name}?", move.Confirmation + here, move.Verb))
         {
             return;
         }

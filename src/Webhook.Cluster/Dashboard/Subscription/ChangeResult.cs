@@ -12,6 +12,8 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <summary>The message shown to the user after an action.</summary>
 public sealed record ChangeResult(Severity Severity, string Text, ErrorKind ErrorKind = ErrorKind.Other)
 {
+    internal const string RetryStarted = "Retry started.";
+
     /// <summary>The rejection that the message describes, if any.</summary>
     internal CommandRejected? Rejection { get; private init; }
 
@@ -29,10 +31,11 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         Rejection = rejected,
     };
 
-    internal static ChangeResult From(SubscriptionView view) =>
+    /// <summary>Describes a change that returns the subscription. <paramref name="done"/> says what has happened.</summary>
+    internal static ChangeResult From(SubscriptionView view, string done) =>
         view.Warning is { } warning
-            ? new(Severity.Warning, $"Changes saved. {warning}", view.ErrorKind)
-            : new(Severity.Success, "Changes saved.");
+            ? new(Severity.Warning, $"{done} {warning}", view.ErrorKind)
+            : new(Severity.Success, done);
 
     internal static ChangeResult From(VerificationEmailSent sent) => new(
         Severity.Success,
@@ -44,7 +47,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
             ? new(
                 saved.View.Warning is null && !email.IsRejected ? Severity.Success : Severity.Warning,
                 $"Settings saved. {From(email, From).Text} {saved.View.Warning}".TrimEnd(), saved.View.ErrorKind)
-            : From(saved.View);
+            : From(saved.View, "Changes saved.");
 
     internal static ChangeResult From(Replayed replayed) => replayed switch
     {

@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Components;
 using MudBlazor;
+using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Operations;
 using Webhook.Domain.Commands;
 
@@ -23,11 +24,12 @@ public abstract class SubscriptionComponent : CancellableComponent
 
     [Inject] private protected IDialogService Dialogs { get; set; } = null!;
 
+    [Inject] private protected LiveUpdates Live { get; set; } = null!;
+
     [Inject] private PageActions PageActions { get; set; } = null!;
 
-    protected async Task<bool> ConfirmAsync(string question, string effect, string yes, string no = "Cancel") =>
-        await Dialogs.ShowMessageBoxAsync(
-            question, effect, yes, cancelText: no, options: new DialogOptions { MaxWidth = MaxWidth.ExtraSmall }) == true;
+    protected Task<bool> ConfirmAsync(string question, string effect, string yes, string no = "Cancel") =>
+        ConfirmationDialog.AskAsync(Dialogs, question, effect, yes, no);
 
     /// <summary>Waits for a change, and shows its result.</summary>
     private protected async Task RunAsync<T>(

@@ -118,5 +118,6 @@ public sealed partial class BulkDialog
         }
 
         (_stop, _ended) = (null, true);
+        await Dialog.SetOptionsAsync(Dialog.Options with { CloseOnEscapeKey = true });
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Components;
+using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
@@ -16,6 +17,10 @@ public sealed partial class SubscriptionsPage
     private Task _counting = Task.CompletedTask;
     private bool _hasBefore;
     private bool _hasAfter;
+    private string? _loadedUrl;
+
+    /// <summary>The URL of the user's latest search, filter or page; null for the list that the page opened with.</summary>
+    private string? _requestedUrl;
 
     /// <summary>Filters by phase.</summary>
     [SupplyParameterFromQuery]
@@ -85,6 +90,12 @@ public sealed partial class SubscriptionsPage
     [Inject]
     private StatusReader Statuses { get; set; } = null!;
 
+    [Inject]
+    private NavigationManager Navigation { get; set; } = null!;
+
+    private string Summary =>
+        $"Showing {DisplayText.Format(_rows?.Count ?? 0, "subscription")}.{(_hasAfter ? " The next page has more." : "")}";
+
     /// <summary>Filters by a minimum number of queued and parked events.</summary>
     private int? Held => ParseNumber(HeldText);
 
@@ -140,6 +151,7 @@ public sealed partial class SubscriptionsPage
     /// <inheritdoc />
     protected override async Task<Action> ReadAsync(CancellationToken cancellation)
     {
+        var url = Navigation.Uri;
         var (after, before, skip) = IsInIdOrder ? (After, Before, 0) : (null, null, Skip);
         // Count in the background, so that a slow count does not delay the rows.
         if (_counting.IsCompleted)
@@ -160,6 +172,12 @@ public sealed partial class SubscriptionsPage
 
         return () =>
         {
+            if (_loadedUrl is not null && _loadedUrl != url)
+            {
+                _requestedUrl = url;
+            }
+
+            _loadedUrl = url;
             _rows = rows;
             _hasBefore = before is null ? after is not null || skip > 0 : more;
             _hasAfter = before is not null || more;
@@ -176,6 +194,7 @@ public sealed partial class SubscriptionsPage
         catch (Exception)
         {
             // Either the page was closed, or the database is unavailable and the row query reports that.
+            Live.RefreshBriefly();
         }
     }
 

@@ -1,7 +1,6 @@
-// Makes the Back button close the topmost dialog instead of leaving the page, as phone users expect. Opening a dialog pushes a
-// copy of the page's history entry. In a form with a DiscardGuard, the server decides whether Escape and Back close the dialog.
+// Makes Escape and the Back button close the topmost dialog, as phone users expect of Back. Opening a dialog pushes a copy of the
+// page's history entry. In a form with a DiscardGuard, the server decides whether the dialog closes.
 (() => {
-  const dialogs = document.getElementsByClassName('mud-dialog');
   const nameOf = state => `${state?._index} ${location.href}`;
   // After a reload, the current history entry may still be a dialog's.
   let copied = history.state?.dialog ? nameOf(history.state) : null;
@@ -12,17 +11,43 @@
 
   const pressEscape = dialog => dialog.dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape', code: 'Escape', bubbles: true }));
   const isOpenList = element => CSS.supports('selector(:open)') && element.closest('select:open');
+  const isDisconnected = () => [...document.querySelectorAll('#components-reconnect-modal, #blazor-error-ui')].some(isShown);
+
+  const report = (guard, action) => {
+    guard.value = action;
+    guard.dispatchEvent(new Event('change', { bubbles: true }));
+  };
+
+  // The guard that may be asking, although its question can take a round trip to appear.
+  let asking;
+
+  const dismissForm = (dialog, guard) => {
+    // Lets the dialog grow upwards for the question, so that its buttons stay where they are.
+    if (!dialog.querySelector('.discard')) {
+      dialog.style.setProperty('--gap', `${dialog.parentElement.clientHeight - dialog.getBoundingClientRect().bottom}px`);
+    }
+
+    asking = guard;
+    report(guard, dialog.querySelector('.too-long') ? 'dismiss-unsent' : 'dismiss');
+  };
+
+  addEventListener('input', () => {
+    if (asking?.isConnected) report(asking, 'edit');
+    asking = undefined;
+  }, true);
 
   addEventListener('keydown', event => {
-    const dialog = dialogs[dialogs.length - 1];
+    const dialog = topDialog();
     if (event.key !== 'Escape' || !dialog) return;
     const guard = dialog.querySelector('[data-dismiss]');
     if (event.isComposing || isOpenList(event.target)) {
       // The key is meant for the input method's candidates, or for the list.
       event.stopPropagation();
     } else if (guard) {
-      guard.value = !!dialog.querySelector('.too-long');
-      guard.dispatchEvent(new Event('change', { bubbles: true }));
+      dismissForm(dialog, guard);
+    } else if (!dialog.contains(event.target)) {
+      // A screen reader can leave the focus on the body, where MudBlazor does not listen.
+      pressEscape(dialog);
     } else if (!dialog.closest('.mud-dialog-container').mudKeyInterceptor) {
       // MudBlazor starts listening for keys one round trip after it shows a dialog. Until then, repeat the key press.
       setTimeout(() => dialog.isConnected && pressEscape(dialog), 50);
@@ -30,7 +55,7 @@
   }, true);
 
   new MutationObserver(() => {
-    if (!hasInteracted || dialogs.length === 0 || history.state?.dialog) return;
+    if (!hasInteracted || !topDialog() || history.state?.dialog) return;
     hasInteracted = false;
     copied = nameOf(history.state);
     history.pushState({ ...history.state, dialog: true }, '');
@@ -40,7 +65,19 @@
   let previousEntry;
   window.navigation?.addEventListener('currententrychange', ({ from }) => { previousEntry = from; });
 
+  // Only the server can close a dialog or show another page. Without it, the browser must load the earlier page by itself.
+  const leavePage = event => {
+    event.stopImmediatePropagation();
+    if (copied === nameOf(event.state)) history.back();
+    else location.reload();
+  };
+
   addEventListener('popstate', event => {
+    if (topDialog() && isDisconnected()) {
+      leavePage(event);
+      return;
+    }
+
     const isGuarded = !!document.querySelector('[data-dismiss]');
     const leavesForm = isGuarded && copied && previousEntry && !isReturningToDialog;
     const isBack = leavesForm || (!event.state?.dialog && copied === nameOf(event.state));
@@ -50,7 +87,7 @@
     if (isBack || (isReturningToDialog && copied)) event.stopImmediatePropagation();
     isReturningToDialog = false;
     if (!isBack) return;
-    if (dialogs.length === 0) {
+    if (!topDialog()) {
       // The dialog was already closed, so skip its leftover history entry.
       history.back();
       return;
@@ -59,6 +96,6 @@
     // A guarded form may stay open, and then needs its entry for the next Back. A new entry would be skipped, as above.
     isReturningToDialog = isGuarded;
     if (isGuarded) history.go(previousEntry ? previousEntry.index - navigation.currentEntry.index : 1);
-    pressEscape(dialogs[dialogs.length - 1]);
+    pressEscape(topDialog());
   });
 })();

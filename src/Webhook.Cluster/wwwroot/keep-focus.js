@@ -9,7 +9,10 @@
   let places = [];
   let holder;
 
-  const isUsable = element => !element.disabled && element.getClientRects().length > 0;
+  window.isShown = element => element.getClientRects().length > 0 && getComputedStyle(element).visibility === 'visible'
+    && !element.closest('details:not([open]) > :not(summary)');
+
+  const isUsable = element => !element.disabled && isShown(element);
 
   window.usableControlsIn = parent => [...parent.querySelectorAll(CONTROLS)].filter(isUsable);
 
@@ -58,40 +61,3 @@
     else hold(ancestor);
   }).observe(document.documentElement, { subtree: true, childList: true, attributeFilter: ['disabled', 'hidden'] });
 })();
-
-// Moves to the place in a long form that shows this error, and returns whether there is one.
-window.focusError = (formId, text) => {
-  const place = [...document.querySelectorAll(`#${formId} :is(.mud-input-control, [role=alert])`)]
-    .find(element => element.textContent.includes(text));
-  place?.closest('details')?.setAttribute('open', '');
-  if (isTyping()) return !!place;
-  (place?.querySelector('input, textarea') ?? place)?.focus({ preventScroll: true });
-  place?.scrollIntoView({ block: 'center' });
-  return !!place;
-};
-
-// A warning takes its space from the bottom of the form, which may be where the user was typing.
-(() => {
-  const warnings = document.getElementsByClassName('conflicts');
-  let field;
-  let shown;
-  for (const type of ['focusin', 'input']) {
-    addEventListener(type, ({ target }) => { if (target.matches('.mud-dialog :is(input, textarea)')) field = target; }, true);
-  }
-
-  new MutationObserver(() => {
-    if (warnings[0] === shown) return;
-    // A question that took the focus gives it back.
-    if (shown?.querySelector('[data-autofocus]') && !shown.isConnected) field?.focus({ preventScroll: true });
-    shown = warnings[0];
-    if (!shown || !field) return;
-    // A text area can be taller than the remaining space, and its text is at the top.
-    (field.closest('.mud-input-control') ?? field).scrollIntoView({ block: field.matches('textarea') ? 'start' : 'center' });
-  }).observe(document.documentElement, { subtree: true, childList: true });
-})();
-
-// On a phone, the subscription's tabs are off the screen, so navigating alone would seem to do nothing.
-window.showTab = url => {
-  Blazor.navigateTo(url);
-  document.querySelector('.tabs').focus();
-};

@@ -1,0 +1,35 @@
+// Keeps the user's place in a long form in view when an error, a warning or a question appears.
+(() => {
+  // Moves to the place that shows this error, and returns whether there is one.
+  window.focusError = (formId, text) => {
+    const place = [...document.querySelectorAll(`#${formId} :is(.mud-input-control, .mud-alert[tabindex])`)]
+      .find(element => element.textContent.includes(text));
+    place?.closest('details')?.setAttribute('open', '');
+    if (isTyping()) return !!place;
+    (place?.querySelector('input, textarea') ?? place)?.focus({ preventScroll: true });
+    place?.scrollIntoView({ block: 'center' });
+    return !!place;
+  };
+
+  const warnings = document.getElementsByClassName('conflicts');
+  let field;
+  let control;
+  let shown;
+  const remember = ({ target }) => {
+    if (target.matches('.mud-dialog :is(input, textarea)')) field = target;
+    if (target.matches('.mud-dialog :not([tabindex="-1"], .discard *)')) control = target;
+  };
+  for (const type of ['focusin', 'input']) addEventListener(type, remember, true);
+
+  new MutationObserver(() => {
+    if (warnings[0] === shown) return;
+    // A question that took the focus gives it back.
+    if (shown?.matches('.discard') && !shown.isConnected) control?.focus({ preventScroll: true });
+    shown = warnings[0];
+    if (!shown) return;
+    // A warning takes its space from the bottom of the form, which may be where the user was typing or a new secret is shown.
+    const place = shown.closest('.mud-dialog').querySelector('.new-secret') ?? field?.closest('.mud-input-control') ?? field;
+    // A text area can be taller than the remaining space, and its text is at the top.
+    place?.scrollIntoView({ block: place.querySelector('textarea') ? 'start' : 'center' });
+  }).observe(document.body, { subtree: true, childList: true });
+})();

@@ -1,0 +1,84 @@
+using Microsoft.AspNetCore.Authentication.Cookies;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
+using Microsoft.Playwright;
+using Webhook.Cluster.Security;
+using static Microsoft.Playwright.Assertions;
+
+namespace Webhook.Tests.Browser;
+
+[Collection(nameof(Browsers))]
+public sealed class SessionExpiryWarningTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
+{
+    /// <summary>The warning appears five minutes before the end, which leaves time to get into position.</summary>
+    private static readonly TimeSpan ShortlyBeforeWarning = TimeSpan.FromMinutes(5) + TimeSpan.FromSeconds(4);
+
+    private ILocator StaySignedIn => Window.By(AriaRole.Button, "Stay signed in");
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task A_customer_who_is_typing_in_Settings_hears_the_warning_and_extends_the_session_by_keyboard()
+    {
+        await Customers.CreateAsync("expiring-1", Endpoint.UrlOf("well"));
+        var listener = await Listener.StartAsync(Window);
+        await Window.OpenPortalAsync(await Customers.LinkAsync("expiring-1"));
+        await Window.By(AriaRole.Switch, "Live updates").UncheckAsync();
+        await Window.SaysAsync("Live updates are off");
+        await ShortenSessionAsync(ShortlyBeforeWarning);
+        await Window.OpenDialogAsync("Settings");
+        await Window.Labelled("Callback URL").FillAsync("https://example.com/half");
+
+        await listener.HearAsync("expires in 5 minutes");
+        await Expect(Window.Labelled("Callback URL")).ToBeFocusedAsync();
+        await Window.AssertAccessibleAsync();
+        await Window.ShootAsync("session-expiry", isWhole: false);
+        await Window.Page.Keyboard.PressAsync("Shift+Tab");
+        await Expect(StaySignedIn.And(Window.Page.Locator("[role=dialog] *"))).ToBeFocusedAsync();
+        await Window.Page.RunAndWaitForResponseAsync(() => Window.Page.Keyboard.PressAsync("Enter"), "**/_blazor/negotiate*");
+
+        await Expect(Window.Labelled("Callback URL")).ToHaveValueAsync("https://example.com/half");
+        await Expect(StaySignedIn).ToHaveCountAsync(0);
+    }
+
+    [Fact]
+    public async Task The_warning_is_spoken_once_and_hides_no_focused_control()
+    {
+        await Customers.CreateAsync("expiring-2", Endpoint.UrlOf("well"), events: 10);
+        var listener = await Listener.StartAsync(Window);
+        await Window.Page.SetViewportSizeAsync(320, 400);
+        await Window.OpenPortalAsync(await Customers.LinkAsync("expiring-2"));
+        await ShortenSessionAsync(TimeSpan.FromMinutes(4) + TimeSpan.FromSeconds(8));
+        await listener.HearAsync("expires in");
+
+        await Window.By(AriaRole.Button, "Show event lesson-1").FocusAsync();
+        while (!await StaySignedIn.EvaluateAsync<bool>("button => button === document.activeElement"))
+        {
+            Assert.True(await Window.Page.EvaluateAsync<bool>("""
+                () => document.activeElement.matches('.skip')
+                  || document.activeElement.getBoundingClientRect().top >= document.querySelector('.session-end').offsetHeight - 1
+                """));
+            await Window.Page.Keyboard.PressAsync("Shift+Tab");
+        }
+
+        await Window.SaysAsync("expires in 4 minutes");
+        await Window.OpenDialogAsync("Send test");
+        Assert.DoesNotContain("expires", await listener.HearAsync("Test delivered"), StringComparison.Ordinal);
+    }
+
+    /// <summary>Rewrites the session's cookie as if most of its hour had passed, and reloads the page.</summary>
+    private async Task ShortenSessionAsync(TimeSpan remaining)
+    {
+        var options = Cluster.Nodes[0].Services.GetRequiredService<IOptionsMonitor<CookieAuthenticationOptions>>()
+            .Get(Session.SchemeName);
+        var cookie = (await Window.Page.Context.CookiesAsync()).Single(cookie => cookie.Name == options.Cookie.Name);
+        var ticket = options.TicketDataFormat.Unprotect(cookie.Value)!;
+        var session = ticket.Principal.Identities.Single();
+        var expiry = Session.ExpiryClaim(DateTimeOffset.UtcNow + remaining);
+        session.RemoveClaim(session.FindFirst(expiry.Type));
+        session.AddClaim(expiry);
+        var value = options.TicketDataFormat.Protect(ticket);
+        await Window.Page.Context.AddCookiesAsync(
+            [new() { Name = cookie.Name, Value = value, Domain = cookie.Domain, Path = cookie.Path }]);
+        await Window.Page.ReloadAsync();
+    }
+}

@@ -24,6 +24,34 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
     }
 
     [Fact]
+    public async Task An_alert_keeps_the_focus_and_its_name_when_its_count_changes()
+    {
+        await new Customers(cluster.Nodes[0]).CreateAsync("counted-1", "https://example.com/hook");
+        await RejectAsync("invalid-1");
+        await using var window = await chromium.OpenAsync(cluster.Nodes[0].Setup.Url);
+        await window.SignInAsync(DashboardCluster.Key);
+        var link = window.By(AriaRole.Link, "View: rejected events");
+        await link.FocusAsync();
+        var focused = await link.ElementHandleAsync();
+        var alert = window.Page.Locator(".alerts li", new() { Has = link });
+        var before = await alert.InnerTextAsync();
+
+        await RejectAsync("invalid-2");
+
+        await Eventually.TrueAsync(async () => await alert.InnerTextAsync() != before, "the count has changed", seconds: 60);
+        Assert.True(await focused.EvaluateAsync<bool>("link => link === document.activeElement"));
+
+        async Task RejectAsync(string eventId)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/counted-1/events");
+            request.Content = JsonContent.Create(new { user = new { } });
+            request.Headers.Add("Idempotency-Key", eventId);
+            using var response = await cluster.Nodes[0].Api.SendAsync(request);
+            Assert.False(response.IsSuccessStatusCode);
+        }
+    }
+
+    [Fact]
     public async Task The_cluster_page_shows_every_nodes_shards_and_an_incomplete_outbox_is_also_on_the_overview()
     {
         var api = cluster.Nodes[0].Api;
@@ -42,7 +70,7 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
         await window.GoAsync("/");
         await window.SaysAsync("lms-1 is incomplete");
         await WriteCheckpointAsync(isIncomplete: false);
-        await Expect(window.Page.GetByText("lms-1 is incomplete")).ToHaveCountAsync(0);
+        await Expect(window.Text("lms-1 is incomplete")).ToHaveCountAsync(0);
 
         // Otherwise the outbox would go silent during the other tests of this cluster.
         (await api.PostAsync("/v1/outboxes/lms-1/retire", null)).EnsureSuccessStatusCode();
@@ -68,7 +96,7 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
         await Expect(rows).ToHaveCountAsync(3);
         await Expect(rows.Filter(new LocatorFilterOptions { HasText = "oldest" })).ToHaveCountAsync(1);
         await window.OpenMenuAsync($"Actions for {cluster.Nodes[0].ContactPoint}");
-        await window.Page.GetByText("Down …").ClickAsync();
+        await window.Text("Down …").ClickAsync();
         await window.By(AriaRole.Button, "Down").ClickAsync();
         await window.SaysAsync("cannot mark itself as down");
     }

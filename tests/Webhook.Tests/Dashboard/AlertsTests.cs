@@ -33,7 +33,8 @@ public sealed class AlertsTests
     {
         var overview = Overview(Normal, Healthy with { SenderWarning = "Check the ids." }, Member(Second));
 
-        Assert.Equal(new Alert(Severity.Warning, "Check the ids."), Assert.Single(In(overview)));
+        var alert = Assert.Single(In(overview));
+        Assert.Equal((Severity.Warning, "Check the ids.", null), (alert.Severity, alert.Text, alert.Href));
         Assert.True(Alerts.AreNodesHealthy(overview));
     }
 

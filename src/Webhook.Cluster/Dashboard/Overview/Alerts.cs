@@ -10,12 +10,13 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Dashboard.Overview;
 
 /// <summary>A current problem, shown on the overview page.</summary>
+/// <param name="Topic">Identifies the alert, and names its link. Unlike the text, it stays the same when a count changes.</param>
 /// <param name="Severity">
 /// Error if delivery has stopped or events may be rejected, info if the problem should resolve itself, otherwise warning.
 /// </param>
 /// <param name="Text">The problem and its consequence.</param>
 /// <param name="Href">The page with details, if there is one.</param>
-public sealed record Alert(Severity Severity, string Text, string? Href = null);
+public sealed record Alert(string Topic, Severity Severity, string Text, string? Href = null);
 
 /// <summary>Derives the overview's alerts from the cluster's state, most severe first.</summary>
 internal static class Alerts
@@ -23,6 +24,7 @@ internal static class Alerts
     /// <summary>The list of subscriptions that are behind, furthest first.</summary>
     public const string BehindHref = "subscriptions?problem=behind&sort=oldest";
 
+    private const string RejectionsTopic = "rejected events";
     private const double MaxLagSeconds = 10;
 
     public static IReadOnlyList<Alert> From(OverviewData overview) =>
@@ -39,14 +41,14 @@ internal static class Alerts
     {
         foreach (var warning in overview.Reports.Values.Select(report => report?.SenderWarning).OfType<string>().Distinct())
         {
-            yield return new Alert(Severity.Warning, warning);
+            yield return new Alert(warning, Severity.Warning, warning);
         }
 
         var silent = overview.Outboxes.Where(o => o.Silent).Select(o => new SilentOutbox(o.Id, o.UpdatedAt)).ToList();
         if (silent.Count > 0)
         {
             yield return new Alert(
-                Severity.Error,
+                "silent outboxes", Severity.Error,
                 $"{SilentOutbox.Describe(silent)}, so new events may not be reaching customers. Check the relay or service.",
                 "cluster");
         }
@@ -54,7 +56,7 @@ internal static class Alerts
         if (overview.Outboxes.Where(outbox => outbox.Status == "incomplete").ToList() is [var first, ..] incomplete)
         {
             yield return new Alert(
-                Severity.Error,
+                "incomplete outboxes", Severity.Error,
                 (incomplete.Count == 1 ? $"The outbox {first.Id} is" : $"{DisplayText.Format(incomplete.Count)} outboxes are")
                     + " incomplete, so events may be missing. The sender's log says why, and what to resend.",
                 "cluster");
@@ -66,7 +68,7 @@ internal static class Alerts
         if (overview.Reports.Values.Min(report => report?.RecordsLostSince) is { } since)
         {
             yield return new Alert(
-                Severity.Error,
+                "lost records", Severity.Error,
                 $"The database has gone back in time, so records written since {since.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC may "
                     + "be lost. First repeat the erasures since then, and then link revocations and other changes. Then have "
                     + "senders resend their events, except those of erased learners. See WebhookDatabaseLostRecords in "
@@ -85,7 +87,7 @@ internal static class Alerts
         if (overview.Cluster.Members.Select(m => m.Version).Distinct().Count() > 1)
         {
             yield return new Alert(
-                Severity.Info,
+                "node versions", Severity.Info,
                 "Nodes are running different versions. Finish the upgrade before senders use new fields.",
                 "cluster");
         }
@@ -96,7 +98,7 @@ internal static class Alerts
         if (!member.Reachable)
         {
             yield return new Alert(
-                Severity.Error,
+                name, Severity.Error,
                 $"{name} is unreachable. If it is dead, other nodes take over its subscriptions automatically.",
                 "cluster");
             yield break;
@@ -104,42 +106,42 @@ internal static class Alerts
 
         if (member.Status is "Joining" or "WeaklyUp" || report?.Faults is [HealthGauges.Starting])
         {
-            yield return new Alert(Severity.Info, $"{name} is starting.", "cluster");
+            yield return new Alert(name, Severity.Info, $"{name} is starting.", "cluster");
             yield break;
         }
 
         if (member.Status != "Up")
         {
-            yield return new Alert(Severity.Info, $"{name} is {member.Status}.", "cluster");
+            yield return new Alert(name, Severity.Info, $"{name} is {member.Status}.", "cluster");
         }
 
         if (report is null)
         {
-            yield return new Alert(Severity.Warning, $"{name} did not respond, so the charts omit its data.");
+            yield return new Alert(name, Severity.Warning, $"{name} did not respond, so the charts omit its data.");
             yield break;
         }
 
         foreach (var error in report.Faults)
         {
-            yield return new Alert(Severity.Error, $"{name} is unhealthy: {error}");
+            yield return new Alert(error, Severity.Error, $"{name} is unhealthy: {error}");
         }
 
         foreach (var warning in report.Warnings ?? [])
         {
-            yield return new Alert(Severity.Warning, $"{name}: {warning}");
+            yield return new Alert(warning, Severity.Warning, $"{name}: {warning}");
         }
 
         if (ActivityHistory.LastMinute(report.JournalFailures) is > 0 and var failures)
         {
             yield return new Alert(
-                Severity.Error,
+                $"journal failures on {name}", Severity.Error,
                 $"{name} had {DisplayText.Format(failures, "journal failure")} in the last minute. Senders are asked to retry.");
         }
 
         if (ActivityHistory.LastMinute(report.Late) is > 0 and var late)
         {
             yield return new Alert(
-                Severity.Warning,
+                $"late attempts on {name}", Severity.Warning,
                 $"{DisplayText.Format(late, "attempt")} on {name} started more than 10 seconds late in the last minute"
                     + (
                         report.InLine > 0
@@ -150,7 +152,7 @@ internal static class Alerts
         if (report.SummaryLag > MaxLagSeconds)
         {
             yield return new Alert(
-                Severity.Warning,
+                $"lag on {name}", Severity.Warning,
                 $"Lists and totals may lag by {TimeText.Format(TimeSpan.FromSeconds(report.SummaryLag))} "
                     + $"for subscriptions on {name}.");
         }
@@ -162,12 +164,12 @@ internal static class Alerts
         if (count == 1 && table.FirstRejected is [{ Rejected: { } rejected } row])
         {
             return new Alert(
-                rejected.Count == 0 ? Severity.Warning : Severity.Error,
+                RejectionsTopic, rejected.Count == 0 ? Severity.Warning : Severity.Error,
                 $"{row.Id}: {rejected.Describe()} {rejected.DescribePeriod()}. {rejected.Detail}", $"subscriptions/{row.Id}");
         }
 
         return new Alert(
-            Severity.Error,
+            RejectionsTopic, Severity.Error,
             $"{Subscriptions(count, "has", "have")} unresolved rejections."
                 + (table.AllRejected is { } all ? $" {all.Describe()} {all.DescribePeriod()}. Latest reason: {all.Detail}" : ""),
             StatusText.HrefOf(ProblemKind.Rejected));
@@ -178,8 +180,9 @@ internal static class Alerts
         if (overview.Table is not { } table)
         {
             yield return overview.IsCounting
-                ? new Alert(Severity.Info, "Counting subscriptions and their problems …")
-                : new Alert(Severity.Error, "Could not count the subscriptions, because the database is slow or unavailable.");
+                ? new Alert("totals", Severity.Info, "Counting subscriptions and their problems …")
+                : new Alert(
+                    "totals", Severity.Error, "Could not count the subscriptions, because the database is slow or unavailable.");
             yield break;
         }
 
@@ -191,7 +194,7 @@ internal static class Alerts
         if (table.NearlyFull > 0)
         {
             yield return new Alert(
-                AreDraining(table) ? Severity.Warning : Severity.Error,
+                "nearly full queues", AreDraining(table) ? Severity.Warning : Severity.Error,
                 $"{Subscriptions(table.NearlyFull, "has", "have")} a nearly full queue. A full queue rejects new events.",
                 "subscriptions?nearly_full=true");
         }
@@ -199,7 +202,7 @@ internal static class Alerts
         if (table.Overdue > 0)
         {
             yield return new Alert(
-                Severity.Warning,
+                "overdue attempts", Severity.Warning,
                 $"{DisplayText.Format(table.Overdue, "attempt")} overdue by more than a minute.",
                 "subscriptions?sort=due");
         }
@@ -207,7 +210,7 @@ internal static class Alerts
         if (table.Problems.GetValueOrDefault(StatusRules.Unknown) is > 0 and var unknown)
         {
             yield return new Alert(
-                Severity.Info,
+                "unchecked subscriptions", Severity.Info,
                 $"{Subscriptions(unknown, "has", "have")} not been checked since the upgrade. The check runs once all nodes "
                     + "are upgraded.",
                 "subscriptions?problem=unknown");
@@ -247,7 +250,8 @@ internal static class Alerts
             ProblemKind.FilterFails => (Severity.Warning, $"{have} a filter that gives errors. Those events are delivered."),
             _ => (Severity.Warning, $"{have} a certificate that has expired or expires soon."),
         };
-        return new Alert(severity, text, kind == ProblemKind.Behind ? BehindHref : StatusText.HrefOf(kind));
+        var href = kind == ProblemKind.Behind ? BehindHref : StatusText.HrefOf(kind);
+        return new Alert($"subscriptions with the status {StatusText.LabelOf(kind)}", severity, text, href);
     }
 
     /// <summary>A backfill fills a queue too, but its sender is asked to retry.</summary>

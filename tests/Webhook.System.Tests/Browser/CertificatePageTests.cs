@@ -51,6 +51,25 @@ public sealed class CertificatePageTests(DashboardCluster cluster, Chromium chro
         Window.AssertQuiet();
     }
 
+    [Fact]
+    public async Task A_file_that_is_chosen_as_soon_as_the_form_appears_is_not_lost_on_a_slow_connection()
+    {
+        using var link = new DistantLink(Cluster.Nodes[0].Setup.Url);
+        var root = TestCertificate.Create("Example Root CA", isCa: true, days: 900);
+        await Customers.CreateAsync("certified-2", "https://example.com/hook");
+        await Window.OpenPortalAsync(link.Url + await Customers.LinkAsync("certified-2"));
+        link.RoundTrip = TimeSpan.FromMilliseconds(800);
+        await Window.OpenDialogAsync("Settings");
+
+        await link.StallAsync(async () =>
+        {
+            await Window.UnfoldAsync("Trusted CA");
+            await UploadAsync("Upload CA certificate", "root.crt", Encoding.ASCII.GetBytes(root.Pem));
+        });
+
+        await Window.SaysAsync("root.crt will be used");
+    }
+
     private Task UploadAsync(string label, string name, byte[] content) =>
         Window.Labelled(label).SetInputFilesAsync(new FilePayload { Name = name, MimeType = "application/octet-stream", Buffer = content });
 }

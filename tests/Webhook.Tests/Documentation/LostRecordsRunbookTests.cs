@@ -23,7 +23,7 @@ public sealed class LostRecordsRunbookTests(SharedNode shared) : IClassFixture<S
 
         Assert.Matches(@"\n1\. .*erasures", runbook);
         Assert.All(
-            ["revocation", "opt-out", "discarded", "audit log"],
+            ["revocation", "opt-out", "discarded", "audit log", "replay customer-1"],
             kind => Assert.Contains(kind, runbook, StringComparison.Ordinal));
     }
 

@@ -44,7 +44,10 @@ public sealed partial class ManualTests
     [Fact]
     public void Each_folder_file_and_class_that_a_page_names_exists()
     {
-        var source = string.Concat(Directory.GetFiles(Repository.PathOf("src"), "*.cs", SearchOption.AllDirectories).Select(File.ReadAllText));
+        string[] patterns = ["*.cs", "*.razor"];
+        var files = patterns.SelectMany(
+            pattern => Directory.GetFiles(Repository.PathOf("src"), pattern, SearchOption.AllDirectories));
+        var source = string.Concat(files.Select(File.ReadAllText));
         var missing = Manual.Pages.SelectMany(page => page.Names.Where(name => !Exists(page, name)).Select(name => $"{page.Name}: {name}"));
         Assert.Empty(missing);
 

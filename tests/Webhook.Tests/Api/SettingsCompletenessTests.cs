@@ -138,6 +138,19 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         Assert.Equal(properties.Select(property => property.Name).Order(), filled.Order());
     }
 
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public void A_setting_is_in_the_export_and_in_the_manuals_list_of_columns(string name)
+    {
+        var exported = typeof(ExportedSubscription).GetProperties().Select(JsonName);
+        var isExported = exported.Any(field => field == name || field == $"{name}_set");
+        Assert.True(isExported, $"{nameof(ExportedSubscription)} lacks {name}.");
+
+        var columns = Repository.Read("docs", "import.md").Split("\n## ")
+            .Single(section => section.StartsWith("File format", StringComparison.Ordinal));
+        Assert.True(Regex.IsMatch(columns, $"`{name}[`.]"), $"The columns in docs/import.md lack {name}.");
+    }
+
     [Fact]
     public async Task Some_setting_fills_each_stored_property()
     {
@@ -163,8 +176,11 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         var view = await ViewAsync(id);
         var expected = setting is SettingField<Secret> ? true : setting.Stored(await ReadAsync(id));
         Assert.NotNull(expected);
+        Assert.True(setting.Shown(view) is not null, $"{nameof(SubscriptionViews)} lacks {name}.");
         Assert.Equal(expected, setting.Shown(view));
-        Assert.Equal(expected, setting.Shown(ReaderView.Filter(view, new ClaimsPrincipal())));
+        var forReaders = setting.Shown(ReaderView.Filter(view, new ClaimsPrincipal()));
+        Assert.True(forReaders is not null, $"{nameof(ReaderView)} lacks {name}.");
+        Assert.Equal(expected, forReaders);
 
         var shown = await _node.GetAsync($"/v1/subscriptions/{id}");
         if (setting is TextSettingField)
@@ -257,7 +273,40 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
     }
 
     [Fact]
-    public void A_setting_that_the_latest_release_lacks_names_a_later_version()
+    public async Task A_setting_keeps_its_manifests_next_to_a_setting_of_the_version_before()
+    {
+        foreach (var setting in SettingsTable.All.Where(setting => setting.Since > SettingsTable.V040))
+        {
+            var older = SettingsTable.All.Where(other => other.Since < setting.Since).OrderBy(other => other.Since).Last();
+            var both = SampleOf(setting.Name);
+            foreach (var (field, value) in SampleOf(older.Name))
+            {
+                both[field] = value!.DeepClone();
+            }
+
+            var lost = (await FindManifestsAsync(SampleOf(setting.Name))).Except(await FindManifestsAsync(both)).ToList();
+            Assert.True(lost.Count == 0, $"Put {string.Join(", ", lost)} after the manifests for {older.Name}.");
+        }
+
+        async Task<IEnumerable<string>> FindManifestsAsync(JsonObject body)
+        {
+            var id = await CreateBlankAsync();
+            await PutAsync(id, body);
+            var settings = (await AskAsync(new GetSettings(id))).Value!.Settings;
+            var created = new SubscriptionCreated(1, settings, default);
+            var change = Parse(body);
+            object[] records =
+            [
+                created, new SubscriptionRecreated(settings, default), new SettingsChanged(settings, default, false),
+                new SubscriptionSnapshot(SubscriptionRules.Apply(SubscriptionState.Initial, created), []),
+            ];
+            object[] messages = [new PutSubscription(id, change, null), new CreateSubscription(id, change, null)];
+            return records.Select(JournalRecords.Table.ManifestOf).Concat(messages.Select(Messages.ManifestOf));
+        }
+    }
+
+    [Fact]
+    public void A_setting_that_the_latest_release_lacks_names_a_later_version_and_is_in_the_upgrade_steps()
     {
         var releases = Repository.PathOf("tests", "Webhook.System.Tests", "Released");
         var latest = Directory.GetDirectories(releases).Max(folder => Version.Parse(Path.GetFileName(folder)))!;
@@ -268,6 +317,9 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         foreach (var setting in SettingsTable.All.Where(setting => !released.ContainsKey(setting.Name)))
         {
             Assert.True(setting.Since > latest, $"{latest} was released without {setting.Name}. Give its row a later version.");
+            Assert.True(
+                Repository.Read("docs", "upgrading.md").Contains($"`{setting.Name}`", StringComparison.Ordinal),
+                $"docs/upgrading.md must say that `{setting.Name}` prevents a rollback.");
         }
     }
 
@@ -373,6 +425,11 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         Assert.True(input is not null, $"SettingsForm has no string property for {name}.");
         var dialog = Repository.Read("src/Webhook.Cluster/Dashboard/Subscription/Settings/SettingsDialog.razor");
         Assert.True(dialog.Contains($"\"_form.{input.Name}\"", StringComparison.Ordinal), $"SettingsDialog lacks {name}.");
+        var isOnlyForOperators = Regex.Matches(dialog, @"(?ms)^( +)@if \(IsOperator\)$.*?^\1\}")
+            .Any(block => block.Value.Contains($"\"_form.{input.Name}\"", StringComparison.Ordinal));
+        Assert.True(
+            isOnlyForOperators == (SettingsTable.Find(name)!.Access == SettingAccess.OperatorsOnly),
+            $"SettingsDialog must have {name} inside @if (IsOperator) exactly if only operators may change it.");
 
         var view = await ViewAsync(await CreateBlankAsync());
         var form = new SettingsForm(view);

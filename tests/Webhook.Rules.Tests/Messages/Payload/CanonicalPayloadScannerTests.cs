@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using CsCheck;
 using Webhook.Messages;
 
@@ -94,6 +95,27 @@ public sealed class CanonicalPayloadScannerTests
                 Check(bytes);
             },
             iter: 50_000);
+
+    [Fact]
+    public void Both_validators_of_a_number_accept_its_declared_limit_and_no_more()
+    {
+        var numbers = PayloadField.Root.SelectMany(field => field.Fields ?? [field])
+            .Where(field => field.Max is not null).ToList();
+        Assert.NotEmpty(numbers);
+        foreach (var field in numbers)
+        {
+            foreach (var (number, isValid) in new[] { (field.Max, true), (field.Max + 1, false) })
+            {
+                var value = Encoding.UTF8.GetBytes($"{number}");
+                using var writer = new Utf8JsonWriter(Stream.Null);
+                writer.WriteStartObject();
+                var passesRule = field.Copy!(field.Encoded, value, writer).Problem is null;
+                var passesScanner = field.Scan!(value) > 0;
+                Assert.True(passesRule == isValid, $"The rule of {field.Name} disagrees with its Max about {number}.");
+                Assert.True(passesScanner == isValid, $"The scanner of {field.Name} disagrees with its Max about {number}.");
+            }
+        }
+    }
 
     [Fact]
     public void Rendered_events_take_the_fast_path()

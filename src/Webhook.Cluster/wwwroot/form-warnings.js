@@ -21,9 +21,18 @@
   };
   for (const type of ['focusin', 'input']) addEventListener(type, remember, true);
 
+  // "Keep editing" gives the focus back immediately, so that the next keys reach the field.
+  addEventListener('click', ({ target }) => {
+    if (target.closest('.discard [data-autofocus]')) control?.focus({ preventScroll: true });
+  }, true);
+
+  // Only the browser sees an incomplete date. CSS shows its error, which is spoken only if it is shown.
+  const checkRange = ({ target }) => target.matches('.range input') && announce(document.querySelector('.range-error'));
+  for (const type of ['focusout', 'invalid']) addEventListener(type, checkRange, true);
+
   new MutationObserver(() => {
     if (warnings[0] === shown) return;
-    // A question that took the focus gives it back.
+    // The footer's buttons can have the focus only once the question is gone.
     if (shown?.matches('.discard') && !shown.isConnected) control?.focus({ preventScroll: true });
     shown = warnings[0];
     if (!shown) return;

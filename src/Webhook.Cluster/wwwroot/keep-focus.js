@@ -3,7 +3,8 @@
 // on the closest remaining ancestor, and returns if the element becomes usable again.
 (() => {
   const LAYERS = '.mud-dialog, .mud-popover > *, dialog, body';
-  const CONTROLS = 'a[href], button, input, select, textarea, summary, [tabindex="0"], h1[tabindex]';
+  const CONTROLS = 'a[href], button, input:not([type=radio]), :checked[type=radio], select, textarea, summary, [tabindex="0"], '
+    + 'h1[tabindex]';
 
   // For each layer, the element that was focused last and its ancestors. The most recent layer comes last.
   let places = [];

@@ -4,37 +4,46 @@
   const menuAt = element => element.closest('.mud-popover')?.querySelector('[role=menu]');
   const itemsOf = menu => [...menu.querySelectorAll('[role=menuitem]')];
 
-  // Whichever part of a menu MudBlazor focuses, the focus goes to the user's item, or else to the first.
   let current;
+  // The menu that the user has left, which the server closes a round trip later.
   let closing;
+  // The button of a dismissed menu. MudBlazor focuses it once the menu is closed, when the user may have moved on.
+  let dismissed;
+
+  // Whichever part of a menu MudBlazor focuses, the focus goes to the user's item, or else to the first.
   const focus = HTMLElement.prototype.focus;
   HTMLElement.prototype.focus = function (options) {
     const menu = menuAt(this);
-    if (!menu) {
+    if (this === dismissed) {
+      dismissed = undefined;
+    } else if (!menu) {
       focus.call(this, options);
-      return;
+    } else if (menu !== closing) {
+      if (!menu.contains(current)) [current] = itemsOf(menu);
+      focus.call(current, { preventScroll: true });
     }
-
-    if (menu === closing) return;
-    if (!menu.contains(current)) [current] = itemsOf(menu);
-    focus.call(current, { preventScroll: true });
   };
 
-  // The server closes the menu later. If that removed the focused item, Orca would not speak the dialog that the item opens.
-  const leave = menu => {
+  // If the focused item were removed, Orca would not speak the dialog that the item opens.
+  const returnToButton = menu => {
+    const button = document.querySelector('[aria-haspopup=menu][aria-expanded=true]');
     closing = menu;
-    document.querySelector('[aria-haspopup=menu][aria-expanded=true]')?.focus();
+    button?.focus();
+    return button;
   };
 
   addEventListener('click', ({ target }) => {
-    if (target.closest('[role=menuitem][aria-disabled=false]')) leave(menuAt(target));
+    if (target.closest('[role=menuitem][aria-disabled=false]')) returnToButton(menuAt(target));
+    else if (target.closest('[aria-haspopup=menu]')) closing = undefined;
   }, true);
 
   addEventListener('keydown', event => {
     const menu = menuAt(event.target);
     if (!menu || event.altKey) return;
-    // MudBlazor closes the menu, and returns to its button.
-    if (event.key === 'Tab') event.preventDefault();
+    if (event.key === 'Tab' || event.key === 'Escape') {
+      dismissed = returnToButton(menu);
+      return;
+    }
 
     const items = itemsOf(menu);
     const index = items.indexOf(event.target);

@@ -255,6 +255,35 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
         Assert.Null(await ReadDraftAsync());
     }
 
+    [Fact]
+    public async Task Keys_that_follow_a_dismissed_menu_or_question_are_not_lost()
+    {
+        var url = Endpoint.UrlOf("well");
+        await Customers.CreateAsync("distant-10", url);
+        await OpenAsync("distant-10");
+        await Button("Theme").PressAsync("Enter");
+        await Expect(Window.By(AriaRole.Menuitem, "System")).ToBeFocusedAsync();
+        await Link.StallAsync(async () =>
+        {
+            await PressAsync("Escape");
+            await PressAsync("Shift+Tab");
+        });
+        await Expect(Button("Theme")).ToHaveAttributeAsync("aria-expanded", "false");
+        await Window.Page.GetByRole(AriaRole.Menu).WaitForAsync(new() { State = WaitForSelectorState.Detached });
+        await Expect(Window.By(AriaRole.Link, "Docs")).ToBeFocusedAsync();
+
+        await Window.OpenDialogAsync("Settings");
+        await Window.Labelled("Callback URL").FillAsync($"{url}-");
+        await PressAsync("Escape");
+        await Expect(Button("Keep editing")).ToBeFocusedAsync();
+        await Link.StallAsync(async () =>
+        {
+            await PressAsync("Enter");
+            await TypeAsync("abc");
+        });
+        await Expect(Window.Labelled("Callback URL")).ToHaveValueAsync($"{url}-abc");
+    }
+
     private ILocator Button(string name) => Window.By(AriaRole.Button, name);
 
     private Task PressAsync(string key) => Window.Page.Keyboard.PressAsync(key);

@@ -124,7 +124,11 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
             await Dialogs.Locator("details").EvaluateAllAsync<bool[]>("folds => folds.map(fold => fold.open = true)");
             await EnterSecretAsync();
         });
-        await CheckAsync("FilterDialog", "Edit filter");
+        await CheckAsync("FilterDialog", "Edit filter", asks: true, prepare: async () =>
+        {
+            await Window.Labelled("Lessons with a minimum score").PressAsync("Space");
+            await Window.Labelled("Minimum score (%)").WaitForAsync();
+        });
         await CheckAsync("TransformationDialog", "Edit transformation …", prepare: () => Window.SaysAsync("Succeeds for all"));
         await CheckAsync("TestDialog", "Send test", prepare: () => Expect(Button("Send another test")).ToBeEnabledAsync());
         await CheckAsync("CheckDialog", "More", item: "Check my endpoint");

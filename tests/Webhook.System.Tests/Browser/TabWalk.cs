@@ -27,6 +27,7 @@ internal static class TabWalk
           const describe = element => element.outerHTML.slice(0, 200);
           if (!dialog.contains(focused)) return `left the dialog for ${describe(focused)}`;
           if (!isVisible(focused)) return `rests on the invisible ${describe(focused)}`;
+          if (focused.matches('[type=radio]:not(:checked)')) return `rests on the unselected ${describe(focused)}`;
           // A date field takes several presses.
           if (focused !== stops.at(-1)) stops.push(focused);
           if (stops.length === 1 || focused !== stops[0]) return null;

@@ -24,7 +24,7 @@ internal sealed class LiveUpdates(TimeProvider clock)
     public void Switch(bool isOn)
     {
         IsOn = isOn;
-        _refreshUntil = TimeSpan.Zero;
+        // A brief refresh continues, because a part of the page may be waiting for its retry.
         _followUntil = TimeSpan.Zero;
         Switched?.Invoke();
     }

@@ -31,13 +31,13 @@ public sealed class LiveUpdatesTests
     }
 
     [Fact]
-    public void Switching_off_stops_the_refreshes_immediately_even_right_after_an_action()
+    public void Switching_off_stops_following_an_action_but_leaves_time_for_a_retry()
     {
         _live.Switch(isOn: true);
         _live.OnAction();
+        _live.RefreshBriefly();
         _live.Switch(isOn: false);
-        _live.FollowAction();
-        Assert.False(_live.IsRefreshing);
+        Assert.InRange(SecondsOfRefreshes(onRefresh: _live.FollowAction), 3, 10);
     }
 
     private int SecondsOfRefreshes(Action onRefresh)

@@ -191,9 +191,13 @@ public sealed partial class SubscriptionsPage
             _totals = await Totals.CountAsync(cancellation);
             StateHasChanged();
         }
+        catch (Exception) when (cancellation.IsCancellationRequested)
+        {
+            // The page was closed.
+        }
         catch (Exception)
         {
-            // Either the page was closed, or the database is unavailable and the row query reports that.
+            // The database is unavailable, which the row query reports.
             Live.RefreshBriefly();
         }
     }

@@ -93,9 +93,9 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
     [Fact]
     public async Task Results_and_controls_say_what_they_are()
     {
-        await Customers.CreateAsync("spoken-3", Endpoint.UrlOf("well"));
+        await Customers.CreateAsync("spoken-3", Endpoint.UrlOf("well"), events: 1);
         await Window.SignInAsync(DashboardCluster.Key);
-        await Window.GoAsync("/subscriptions/spoken-3?from=2027-01-02&to=2027-01-02");
+        await Window.GoAsync("/subscriptions/spoken-3?from=2020-01-02&to=2020-01-02");
         await _listener.HearAsync("No events in this date range");
         await Expect(Window.Page.Locator("h1")).ToHaveAccessibleNameAsync("spoken-3");
         await Expect(Window.Page.Locator(".event-tools summary")).ToHaveAccessibleNameAsync("Date filter: 2 Jan");
@@ -107,6 +107,9 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
         await _listener.HearAsync("resumed");
         await Window.OpenTabAsync("Attempts");
         await _listener.HearAsync("Attempts tab");
+        await Window.OpenDialogAsync("Show event lesson-1");
+        await Window.LeaveDialogAsync("Replay event");
+        await _listener.HearAsync("queued for replay");
         await Window.OpenDialogAsync("Send test");
         await _listener.HearAsync("Test delivered");
     }

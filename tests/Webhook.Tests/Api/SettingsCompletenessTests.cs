@@ -69,6 +69,12 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         ["trusted_ca"] = SettingAccess.CustomerToo,
     };
 
+    /// <summary>The settings that leave the request to the endpoint as it is, so that changing them ends no suspension.</summary>
+    private static readonly string[] NotInRequest = ["max_in_flight", "filter", "contact_email"];
+
+    /// <summary>The numbers that <c>PutBody.ReadNumber</c> and <c>DroppedSettings.IsSet</c> were written for.</summary>
+    private static readonly string[] Numbers = ["max_in_flight"];
+
     /// <summary>The settings that are written even if they are not set, because the first release wrote them.</summary>
     private static readonly string[] AlwaysInJson = ["callback_url", "authorization", "max_in_flight", "secret"];
 
@@ -360,6 +366,29 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         var (status, _) = await _node.CallAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", body.ToJsonString());
 
         Assert.True(status == HttpStatusCode.UnprocessableEntity, $"A huge {name} got {status}. Validate it in SettingsRules.");
+    }
+
+    [Fact]
+    public void No_number_gets_the_range_and_the_default_of_max_in_flight_by_accident()
+    {
+        foreach (var setting in SettingsTable.All.OfType<SettingField<int?>>())
+        {
+            Assert.True(
+                Numbers.Contains(setting.Name),
+                $"Adapt PutBody.ReadNumber and DroppedSettings.IsSet to {setting.Name}, then list it in {nameof(Numbers)}.");
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task A_setting_justifies_an_immediate_retry_exactly_if_it_changes_the_request(string name)
+    {
+        var blank = await ReadAsync(await CreateBlankAsync());
+        var changed = await ReadAsync(await CreateAsync(name));
+
+        Assert.True(
+            blank.DiffersForEndpoint(changed) != NotInRequest.Contains(name),
+            $"Compare {name} in DiffersForEndpoint if it changes the request. Otherwise list it in {nameof(NotInRequest)}.");
     }
 
     [Theory]

@@ -43,7 +43,10 @@ internal static class ImportCommand
             async api =>
             {
                 using var throttle = new RequestThrottle(Console.Error, TimeProvider.System);
-                var importer = new Importer(api, throttle, parsed.GetValue(discard), Console.Error);
+                var importer = new Importer(api, throttle, parsed.GetValue(discard), Console.Error)
+                {
+                    ConfirmsState = !parsed.GetValue(dryRun),
+                };
                 var file = await ReadAsync(parsed.GetRequiredValue(path), parsed.GetValue(ignoreUnknown));
                 var plans = await importer.PlanAsync(file);
                 if (!parsed.GetValue(dryRun))

@@ -16,6 +16,10 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
     private bool _isOlderNode;
+    private bool _cannotConfirm;
+
+    /// <summary>Whether to plan only from durable state. Otherwise a failed change can make its row look unchanged.</summary>
+    public bool ConfirmsState { get; init; }
 
     /// <summary>Checks every row without changing anything.</summary>
     /// <remarks><paramref name="replace"/> returns the fields to import for an id, or null to skip its row.</remarks>
@@ -88,11 +92,11 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
     }
 
     /// <summary>Returns null if the subscription does not exist.</summary>
-    private async Task<JsonObject?> ReadAsync(string id)
+    private async Task<JsonObject?> FindAsync(Func<Task<JsonElement>> request)
     {
         try
         {
-            return JsonObject.Create(await throttle.SendAsync(() => api.GetAsync(ApiPath.ForSubscription(id))));
+            return JsonObject.Create(await throttle.SendAsync(request));
         }
         catch (ApiException e) when (e.Problem is { Kind: ApiProblem.SubscriptionNotFound })
         {
@@ -100,16 +104,37 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
         }
     }
 
+    private Task<JsonObject?> ReadAsync(string id) => FindAsync(() => api.GetAsync(ApiPath.ForSubscription(id)));
+
+    private async Task<JsonObject?> ReadConfirmedAsync(string id)
+    {
+        try
+        {
+            return await FindAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/confirm"));
+        }
+        // compat: 0.18
+        catch (ApiException e) when (e.Problem is { Kind: ApiProblem.NoSuchRoute })
+        {
+            if (!Interlocked.Exchange(ref _cannotConfirm, true))
+            {
+                progress.WriteLine("The node is older than 0.19.0, so it cannot confirm that unchanged rows are durable.");
+            }
+
+            return await ReadAsync(id);
+        }
+    }
+
     private async Task<ImportPlan> PlanAsync(ImportRow row)
     {
+        var id = ImportPlan.IdOf(row)!;
         JsonObject? current;
         try
         {
-            current = await ReadAsync(ImportPlan.IdOf(row)!);
+            current = ConfirmsState ? await ReadConfirmedAsync(id) : await ReadAsync(id);
         }
         catch (ApiException e) when (e.IsTemporary)
         {
-            throw new ApiException($"Nothing was imported. Cannot read {ImportPlan.IdOf(row)} (line {row.Line}): {e.Message}");
+            throw new ApiException($"Nothing was imported. Cannot read {id} (line {row.Line}): {e.Message}");
         }
 
         return await PlanAsync(row, current, undecryptable: []);

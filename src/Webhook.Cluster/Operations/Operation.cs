@@ -16,6 +16,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation ViewEvents = new(null, Policies.ViewOwn);
     public static readonly Operation FindLearner = new(null, Policies.ViewAll);
     public static readonly Operation Preview = new(null, Policies.Operate);
+    public static readonly Operation ConfirmState = new(null, Policies.Operate);
 
     public static readonly Operation Create = new(AuditNames.Create, Policies.Operate);
     public static readonly Operation AcceptInvitation = Create with { AllowsInvitation = true };

@@ -89,6 +89,17 @@ public sealed class SubscriptionClient(
         }
     }
 
+    /// <summary>
+    /// Waits for a commit, and returns null once it has succeeded. Without one, a query can show an earlier change that has
+    /// timed out, and that the standby has not confirmed.
+    /// </summary>
+    internal async Task<CommandRejected?> ConfirmStateAsync(string id, CancellationToken cancellation)
+    {
+        // Since 0.19.0, a drop replies only after a commit, even for an id that no event has.
+        var reply = await AskAsync(new DropEvent(id, EventId: ""), cancellation);
+        return reply.Rejection is { Reason: CommandError.NotFound } ? null : reply.Rejection;
+    }
+
     /// <summary>Pages through queued or parked events up to the query's limit.</summary>
     public async Task<Result<EventList>> GetHeldEventsAsync(GetHeldEvents query, CancellationToken cancellation)
     {

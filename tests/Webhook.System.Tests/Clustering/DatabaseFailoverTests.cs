@@ -76,6 +76,38 @@ public sealed class DatabaseFailoverTests
     }
 
     [Fact]
+    public async Task A_change_that_a_read_already_shows_is_not_confirmed_while_the_synchronous_standby_is_unavailable()
+    {
+        await using var primary = await PostgresServer.StartNewAsync();
+        await using var standby = await primary.StartSynchronousStandbyAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        await using var node = await StartAsync(primary.Database, endpoint);
+        await standby.StopAsync();
+
+        var pause = SendAsync(HttpMethod.Post, "/pause");
+        await RestartShardAsync(node);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await pause).Status);
+        await Eventually.TrueAsync(
+            async () => (await SendAsync(HttpMethod.Get, "")).Body.Contains("\"Paused\"", StringComparison.Ordinal),
+            () => $"the subscription has recovered the unconfirmed pause:\n{node.Output}",
+            Timeout);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await SendAsync(HttpMethod.Post, "/confirm")).Status);
+
+        await primary.FailOverToAsync(standby, TimeSpan.Zero);
+        await Eventually.TrueAsync(
+            async () => (await SendAsync(HttpMethod.Post, "/confirm")).Status == HttpStatusCode.OK,
+            () => $"the subscription is confirmed:\n{node.Output}",
+            Timeout);
+
+        async Task<(HttpStatusCode Status, string Body)> SendAsync(HttpMethod method, string route)
+        {
+            using var request = new HttpRequestMessage(method, $"/v1/subscriptions/{Customer}{route}");
+            using var response = await node.Api.SendAsync(request);
+            return (response.StatusCode, await response.Content.ReadAsStringAsync());
+        }
+    }
+
+    [Fact]
     public async Task A_node_that_reaches_only_the_old_primary_accepts_nothing_and_is_not_ready()
     {
         await using var primary = await PostgresServer.StartNewAsync();

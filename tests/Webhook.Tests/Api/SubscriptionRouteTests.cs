@@ -63,6 +63,7 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
         new("POST", "/contact/verify", """{"email":"it@example.com"}""", NotFound, Cancelled),
         new("POST", "/validate", Settings, "204", "204"),
         new("POST", "/dry-run", Settings, "200", "200"),
+        new("POST", "/confirm", null, NotFound, "200"),
         new("POST", "/preview", """{"transformation":"user"}""", NotFound, "200"),
         new("POST", "/preview", """{"transformation":"user","event":"sent"}""", NotFound, "200"),
         new("POST", "/rejections/resolve", """{"events":["never-sent"]}""", NotFound, "200"),

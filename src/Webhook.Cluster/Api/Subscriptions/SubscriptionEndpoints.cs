@@ -29,6 +29,12 @@ internal static class SubscriptionEndpoints
             .WithSummary("Get a subscription")
             .WithDescription("Returns the status, open problems, settings, event counts and retry state.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
+        routes.MapPost("/{id}/confirm", ConfirmAsync)
+            .WithName("ConfirmSubscription").Requires(Operation.ConfirmState).WithSummary("Get a subscription after a commit")
+            .WithDescription(
+                "While a synchronous standby is unavailable, a `GET` can show a change that has failed with 503, and that a "
+                    + "failover will undo. This request first waits until earlier changes are durable. It changes nothing.")
+            .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapDelete("/{id}", CancelAsync)
             .WithName("CancelSubscription").Requires(Operation.Cancel)
             .WithSummary("Cancel a subscription")
@@ -81,6 +87,17 @@ internal static class SubscriptionEndpoints
         }
 
         return ApiResults.From(view, context.User);
+    }
+
+    private static async Task<IResult> ConfirmAsync(
+        string id, HttpContext context, SubscriptionClient client, StatusReader status)
+    {
+        if (await client.ConfirmStateAsync(id, context.RequestAborted) is { } unconfirmed)
+        {
+            return ApiResults.From((Result<SubscriptionView>)unconfirmed, context.User);
+        }
+
+        return await GetAsync(id, context, client, status);
     }
 
     private static async Task<IResult> CancelAsync(

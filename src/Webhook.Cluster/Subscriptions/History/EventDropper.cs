@@ -24,7 +24,7 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
             var found = await EventResolver.FindHeldAsync(client, id, reference, cancellation);
             if (found.Rejection is { Reason: CommandError.NotFound } notFound)
             {
-                return await ConfirmStateAsync(cancellation) ?? notFound;
+                return await client.ConfirmStateAsync(id, cancellation) ?? notFound;
             }
 
             if (found.Value is not { } held)
@@ -62,7 +62,7 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
 
         var parked = reply.Value;
         var selected = eventIds?.Intersect(parked, StringComparer.Ordinal).ToList() ?? parked;
-        if (selected.Count == 0 && await ConfirmStateAsync(cancellation) is { } unconfirmed)
+        if (selected.Count == 0 && await client.ConfirmStateAsync(id, cancellation) is { } unconfirmed)
         {
             return unconfirmed;
         }
@@ -96,15 +96,5 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
         }
 
         return new EventsDropped(dropped, notFound);
-    }
-
-    /// <summary>
-    /// A query can miss an event because of an earlier drop that the standby has not confirmed. A drop replies only after a
-    /// commit, even for an id that no event has. Returns null once that commit has succeeded.
-    /// </summary>
-    private async Task<CommandRejected?> ConfirmStateAsync(CancellationToken cancellation)
-    {
-        var reply = await client.AskAsync(new DropEvent(id, EventId: ""), cancellation);
-        return reply.Rejection is { Reason: CommandError.NotFound } ? null : reply.Rejection;
     }
 }

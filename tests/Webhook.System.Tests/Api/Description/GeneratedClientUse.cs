@@ -26,6 +26,7 @@ public static class GeneratedClientUse
         Assert.Equal(
             (callbackUrl, true, 2, "X-Api-Key"),
             (changed.Callback_url, changed.Authorization_set, changed.Max_in_flight, Assert.Single(changed.Headers_set)));
+        Assert.Equal(callbackUrl, (await client.ConfirmSubscriptionAsync(Id)).Callback_url);
         await client.ValidateSettingsAsync(Id, new PutBody { Callback_url = callbackUrl });
         Assert.Equal(callbackUrl, Assert.Single((await client.ExportSubscriptionsAsync(null)).Subscriptions, s => s.Id == Id).Callback_url);
         var secrets = Assert.Single((await client.ExportSubscriptionsWithSecretsAsync(null)).Subscriptions, s => s.Id == Id).Encrypted_secrets;

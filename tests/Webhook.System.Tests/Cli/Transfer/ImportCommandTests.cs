@@ -1,5 +1,7 @@
 using System.Net;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Subscriptions.History;
 
 namespace Webhook.Tests.Cli.Transfer;
 
@@ -37,6 +39,26 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
 
         Assert.Matches("(?s)good\tcreate\tcallback_url.*1 to create", (await ImportAsync(node, $"id,callback_url\ngood,{Url}", "--dry-run")).Output);
         Assert.Equal(HttpStatusCode.NotFound, (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/good")).Status);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Gate")]
+    public async Task A_row_is_reported_as_unchanged_only_after_a_commit_which_a_dry_run_does_not_make(bool isCancelled)
+    {
+        var id = $"repeated-{isCancelled}";
+        var file = $"id,callback_url,cancelled\n{id},{Url},{isCancelled}";
+        var journal = shared.Node.Services.GetRequiredService<JournalReader>();
+        ValueTask<int> CountRecordsAsync() => journal.ReadAsync(new(id, 1, long.MaxValue)).CountAsync();
+        Assert.Contains("1 created", (await ImportAsync(shared.Node, file)).Output, StringComparison.Ordinal);
+        var records = await CountRecordsAsync();
+
+        Assert.Contains("1 unchanged", (await ImportAsync(shared.Node, file, "--dry-run")).Output, StringComparison.Ordinal);
+        Assert.Equal(records, await CountRecordsAsync());
+
+        Assert.Contains("1 unchanged", (await ImportAsync(shared.Node, file)).Output, StringComparison.Ordinal);
+        Assert.Equal(records + 1, await CountRecordsAsync());
     }
 
     [Fact]

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -310,13 +311,14 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         await using var gateway = await Gateway.StartAsync(_node, isOlderNode);
         using var api = new ApiConnection(gateway.BaseAddress, key: null);
         using var progress = new StringWriter();
-        var importer = new Importer(api, _throttle, discard: null, progress);
+        var importer = new Importer(api, _throttle, discard: null, progress) { ConfirmsState = true };
         var plans = await importer.PlanAsync(SubscriptionCsv.Read($"id,callback_url,paused\ngateway-{isOlderNode},{Url},true"));
         await importer.ApplyAsync(plans);
 
         Assert.Null(plans[0].Error);
         Assert.Equal(Phase.Paused, (await ReadAsync(plans[0].Id)).Phase);
-        Assert.Equal(isOlderNode, $"{progress}".Contains("older", StringComparison.Ordinal));
+        Assert.Equal(isOlderNode, $"{progress}".Contains("no warnings", StringComparison.Ordinal));
+        Assert.Equal(isOlderNode, $"{progress}".Contains("cannot confirm", StringComparison.Ordinal));
     }
 
     private Importer CreateImporter() => new(_api, _throttle, discard: null, TextWriter.Null);
@@ -354,7 +356,7 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         return stored with { Settings = stored.Settings.SelectSecrets(_node.Services.GetRequiredService<SecretVault>().Decrypt) };
     }
 
-    /// <summary>Rejects the first two requests with 429, and can hide the route and the field that 0.7.0 lacks.</summary>
+    /// <summary>Rejects the first two requests with 429, and can hide the routes and the field that 0.7.0 lacks.</summary>
     private sealed class Gateway : LoopbackServer
     {
         private int _requests;
@@ -375,7 +377,8 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
 
             if (isOlderNode)
             {
-                (path, body) = (path.Replace("dry-run", "unknown", StringComparison.Ordinal), body.Replace("pause", "unknown", StringComparison.Ordinal));
+                path = Regex.Replace(path, "dry-run|confirm", "unknown");
+                body = body.Replace("pause", "unknown", StringComparison.Ordinal);
             }
 
             var (status, response) = await node.CallAsync(new HttpMethod(request.Method), $"/{path}", body.Length == 0 ? null : body);

@@ -115,6 +115,47 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
     }
 
     [Fact]
+    public async Task A_portal_that_is_still_loading_is_not_called_a_dashboard()
+    {
+        await OpenPortalAsync("spoken-title");
+
+        var loaded = await Window.Page.ReloadAsync();
+
+        Assert.Contains("<title>Customer portal", await loaded!.TextAsync(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Replay time range …", "From")]
+    [InlineData("Edit filter", "JMESPath expression")]
+    public async Task A_field_whose_label_Orca_omits_is_in_a_named_group(string button, string group)
+    {
+        await OpenPortalAsync($"spoken-group-{group[0]}");
+        await Window.OpenDialogAsync(button);
+        if (button == "Edit filter")
+        {
+            await Window.Labelled("Events that meet a condition").CheckAsync();
+        }
+
+        await Expect(Window.By(AriaRole.Group, group).Locator("input, textarea")).ToHaveCountAsync(1);
+    }
+
+    [Theory]
+    [InlineData("From", "Backspace", false)]
+    [InlineData("To (optional)", "1", true)]
+    public async Task The_error_of_an_incomplete_date_is_spoken_when_it_is_shown(string field, string key, bool submits)
+    {
+        await OpenPortalAsync($"spoken-date-{submits}");
+        await Window.OpenDialogAsync("Replay time range …");
+        await Expect(Button("Replay 1 event")).ToBeEnabledAsync();
+
+        // The browser checks a date that was complete when the focus leaves it, but a new date only on submission.
+        await Window.Labelled(field).PressAsync(key);
+        await (submits ? Button("Replay 1 event").PressAsync("Enter") : Button("Cancel").FocusAsync());
+
+        await _listener.HearAsync("complete date");
+    }
+
+    [Fact]
     public async Task The_invitation_speaks_its_errors_the_secrets_warning_and_the_test_result()
     {
         using var invited = await Cluster.Nodes[0].Api.PostAsJsonAsync("/v1/subscriptions/spoken-4/link", new { invite = true });
@@ -133,4 +174,10 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
     }
 
     private ILocator Button(string name) => Window.By(AriaRole.Button, name);
+
+    private async Task OpenPortalAsync(string id)
+    {
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"), events: 1);
+        await Window.OpenPortalAsync(await Customers.LinkAsync(id));
+    }
 }

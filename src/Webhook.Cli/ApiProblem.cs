@@ -12,6 +12,7 @@ internal sealed record ApiProblem(string Kind, string? Field, string Detail, str
 {
     public const string Invalid = "invalid";
     public const string NoSuchRoute = "no-such-call";
+    public const string NotAllowed = "not-allowed";
     public const string SubscriptionNotFound = "subscription-not-found";
     public const string TooLarge = "too-large";
     public const string TooManyCalls = "too-many-calls";

@@ -112,12 +112,14 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
         {
             return await FindAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/confirm"));
         }
-        // compat: 0.18
-        catch (ApiException e) when (e.Problem is { Kind: ApiProblem.NoSuchRoute })
+        // compat: 0.18. It lacks the route, and let a read-only key import a file that changes nothing.
+        catch (ApiException e) when (e.Problem is { Kind: ApiProblem.NoSuchRoute or ApiProblem.NotAllowed })
         {
             if (!Interlocked.Exchange(ref _cannotConfirm, true))
             {
-                progress.WriteLine("The node is older than 0.19.0, so it cannot confirm that unchanged rows are durable.");
+                progress.WriteLine(
+                    "The import cannot confirm that unchanged rows are durable. That needs an operator key, and a node with "
+                    + "0.19.0 or later.");
             }
 
             return await ReadAsync(id);

@@ -62,6 +62,24 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
+    public async Task A_reader_can_import_a_file_that_changes_nothing_and_is_told_that_nothing_was_confirmed()
+    {
+        const string Operator = "an-operator-key-of-at-least-32-characters";
+        const string Reader = "a-reader-key-of-at-least-32-characters";
+        await using var node = await ApiNode.StartAsync(
+            "--Webhook:ApiKeys:0:Name=ops", $"--Webhook:ApiKeys:0:Key={Operator}", "--Webhook:ApiKeys:0:Role=operator",
+            "--Webhook:ApiKeys:1:Name=audit", $"--Webhook:ApiKeys:1:Key={Reader}", "--Webhook:ApiKeys:1:Role=reader");
+        const string Rows = $"id,callback_url\nsame,{Url}";
+        Assert.DoesNotContain("cannot confirm", (await ImportAsync(node, Rows, "--key", Operator)).Error, StringComparison.Ordinal);
+
+        var (code, output, error) = await ImportAsync(node, Rows, "--key", Reader);
+
+        Assert.Equal(0, code);
+        Assert.Contains("1 unchanged", output, StringComparison.Ordinal);
+        Assert.Contains("cannot confirm", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     [Trait("Category", "Gate")]
     public async Task An_empty_cell_leaves_a_setting_unchanged_and_a_cancelled_customer_stays_cancelled()
     {

@@ -72,8 +72,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
     /// <summary>The settings that leave the request to the endpoint as it is, so that changing them ends no suspension.</summary>
     private static readonly string[] NotInRequest = ["max_in_flight", "filter", "contact_email"];
 
-    /// <summary>The numbers that <c>PutBody.ReadNumber</c> and <c>DroppedSettings.IsSet</c> were written for.</summary>
-    private static readonly string[] Numbers = ["max_in_flight"];
+    /// <summary>The settings that always have a value.</summary>
+    private static readonly string[] NotOptional = ["callback_url", "max_in_flight"];
 
     /// <summary>The settings that are written even if they are not set, because the first release wrote them.</summary>
     private static readonly string[] AlwaysInJson = ["callback_url", "authorization", "max_in_flight", "secret"];
@@ -90,6 +90,14 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     /// <summary>The dashboard only rotates the signing secret, so no form has a field for it.</summary>
     private static readonly string[] WithoutLabel = ["secret"];
+
+    private static readonly string[] NotInCard =
+    [
+        // FilterFact shows the filter.
+        "filter",
+        // The certificate stands for its key.
+        "client_key",
+    ];
 
     private static readonly string[] NotInBaseline =
     [
@@ -125,6 +133,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     public static TheoryData<string> Settings => [.. Names];
 
+    public static TheoryData<string> Numbers => [.. SettingsTable.All.OfType<SettingField<int?>>().Select(number => number.Name)];
+
     private static IEnumerable<string> Names => SettingsTable.All.Select(setting => setting.Name);
 
     public void Dispose()
@@ -152,8 +162,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         var isExported = exported.Any(field => field == name || field == $"{name}_set");
         Assert.True(isExported, $"{nameof(ExportedSubscription)} lacks {name}.");
 
-        var columns = Repository.Read("docs", "import.md").Split("\n## ")
-            .Single(section => section.StartsWith("File format", StringComparison.Ordinal));
+        var columns = ReadSection("import.md", "File format");
         Assert.True(Regex.IsMatch(columns, $"`{name}[`.]"), $"The columns in docs/import.md lack {name}.");
     }
 
@@ -171,6 +180,22 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             values.Key.GetProperties().Where(property => values.All(value => property.GetValue(value) is null)));
         // Only a rotation fills these.
         Assert.Equal(["PreviousSecret", "PreviousSecretUntil"], empty.Select(property => property.Name));
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task A_setting_is_kept_by_a_request_that_omits_it_and_removed_by_null(string name)
+    {
+        var id = await CreateAsync(name);
+        var stored = await ReadAsync(id);
+        await PutAsync(id, new JsonObject { ["callback_url"] = stored.CallbackUrl });
+        Assert.True(stored == await ReadAsync(id), $"SettingsChangeRules.Merge loses {name} if a request omits it.");
+
+        if (!NotOptional.Contains(name))
+        {
+            await PutAsync(id, new JsonObject(SampleOf(name).Select(field => KeyValuePair.Create(field.Key, (JsonNode?)null))));
+            Assert.True(await IsUnsetAsync(id, name), $"SettingsChangeRules.Merge does not remove {name} for null.");
+        }
     }
 
     [Theory]
@@ -323,9 +348,12 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         foreach (var setting in SettingsTable.All.Where(setting => !released.ContainsKey(setting.Name)))
         {
             Assert.True(setting.Since > latest, $"{latest} was released without {setting.Name}. Give its row a later version.");
-            Assert.True(
-                Repository.Read("docs", "upgrading.md").Contains($"`{setting.Name}`", StringComparison.Ordinal),
-                $"docs/upgrading.md must say that `{setting.Name}` prevents a rollback.");
+            foreach (var title in new[] { "Roll back", "Steps for each version" })
+            {
+                Assert.True(
+                    ReadSection("upgrading.md", title).Contains($"`{setting.Name}`", StringComparison.Ordinal),
+                    $"\"{title}\" in docs/upgrading.md must say that `{setting.Name}` prevents a rollback.");
+            }
         }
     }
 
@@ -368,15 +396,38 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         Assert.True(status == HttpStatusCode.UnprocessableEntity, $"A huge {name} got {status}. Validate it in SettingsRules.");
     }
 
-    [Fact]
-    public void No_number_gets_the_range_and_the_default_of_max_in_flight_by_accident()
+    [Theory]
+    [MemberData(nameof(Numbers))]
+    public async Task A_number_has_a_lower_limit_and_its_own_error_for_text(string name)
     {
-        foreach (var setting in SettingsTable.All.OfType<SettingField<int?>>())
-        {
-            Assert.True(
-                Numbers.Contains(setting.Name),
-                $"Adapt PutBody.ReadNumber and DroppedSettings.IsSet to {setting.Name}, then list it in {nameof(Numbers)}.");
-        }
+        var id = await CreateBlankAsync();
+        var (status, _) = await _node.CallAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", $"{{\"{name}\":{int.MinValue}}}");
+        Assert.True(status == HttpStatusCode.UnprocessableEntity, $"A tiny {name} got {status}. Validate it in SettingsRules.");
+
+        var (_, problem) = await _node.CallAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", $"{{\"{name}\":\"many\"}}");
+        Assert.Equal(name, problem.GetProperty("field").GetString());
+        Assert.True(
+            name == "max_in_flight" || !$"{problem}".Contains("(in order)", StringComparison.Ordinal),
+            $"PutBody.ReadNumber names the range of max_in_flight in the error for {name}.");
+
+        var form = new SettingsForm(await ViewAsync(id));
+        FindText<SettingsForm>(name)?.SetValue(form, "many");
+        Assert.True(form.Problem?.Field == name, $"SettingsForm.Problem does not report text in {name}.");
+    }
+
+    [Theory]
+    [MemberData(nameof(Numbers))]
+    public async Task A_reactivation_warns_that_it_drops_the_number_1_unless_that_is_the_default(string name)
+    {
+        var id = await CreateBlankAsync();
+        var isDefault = SettingsTable.Find(name)!.Stored(await ReadAsync(id)) is 1;
+        await _node.CallAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", $"{{\"{name}\":1}}");
+        var isDropped = !isDefault && SettingsTable.Find(name)!.Stored(await ReadAsync(id)) is 1;
+        await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{id}");
+
+        var dropped = DroppedSettings.Find(await ViewAsync(id), SettingsChange.None);
+
+        Assert.True(dropped.Contains(name) == isDropped, $"DroppedSettings.IsSet is wrong about 1 as the value of {name}.");
     }
 
     [Theory]
@@ -410,7 +461,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     [Theory]
     [MemberData(nameof(Settings))]
-    public async Task The_CLI_has_an_option_that_stores_a_setting(string name)
+    public async Task The_CLI_has_an_option_that_stores_a_setting_and_removes_it_if_empty(string name)
     {
         var option = SpecialOptions.GetValueOrDefault(name, $"--{name.Replace('_', '-')}");
         var options = SubscriptionSetCommand.Create().Options;
@@ -421,12 +472,33 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         }
 
         var id = await CreateBlankAsync();
-        var (code, _, error) = await CommandRunner.RunAsync(
-            "subscription", "set", id, option, $"{SampleOf(name)[name]}",
-            "--url", $"{_node.Http.BaseAddress}", "--key", KeyedNode.OperatorKey);
-
-        Assert.True(code == 0, error);
+        await SetAsync($"{SampleOf(name)[name]}");
         Assert.Equal(await ReadAsync(await CreateAsync(name)), await ReadAsync(id));
+
+        if (!NotOptional.Contains(name))
+        {
+            await SetAsync("");
+            Assert.True(await IsUnsetAsync(id, name), $"An empty {option} does not remove {name}.");
+        }
+
+        async Task SetAsync(string value)
+        {
+            var (code, _, error) = await CommandRunner.RunAsync(
+                "subscription", "set", id, option, value, "--url", $"{_node.Http.BaseAddress}", "--key", KeyedNode.OperatorKey);
+            Assert.True(code == 0, $"{option} \"{value}\" failed: {error}");
+        }
+    }
+
+    [Fact]
+    public void The_subscriptions_page_shows_each_setting()
+    {
+        var card = Repository.Read("src/Webhook.Cluster/Dashboard/Subscription/Settings/EndpointCard.razor");
+        var shown = typeof(SubscriptionView).GetProperties()
+            .Where(property => Regex.IsMatch(card, $@"\bView\.{property.Name}\b")).Select(JsonName).ToList();
+        foreach (var name in Names.Except(NotInCard))
+        {
+            Assert.True(shown.Contains(name) || shown.Contains($"{name}_set"), $"EndpointCard.razor does not show {name}.");
+        }
     }
 
     [Fact]
@@ -488,6 +560,9 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         Assert.True(form.Change == SettingsChange.None, $"SettingsForm.Rebase lacks {name}, so Save anyway would undo it.");
     }
 
+    private static string ReadSection(string page, string title) =>
+        Repository.Read("docs", page).Split("\n## ").Single(section => section.StartsWith(title, StringComparison.Ordinal));
+
     private static PropertyInfo? FindText<T>(string name) =>
         Array.Find(typeof(T).GetProperties(), property => property.PropertyType == typeof(string) && JsonName(property) == name);
 
@@ -525,6 +600,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         where T : class => _node.Services.GetRequiredService<SubscriptionClient>().AskAsync(query, default);
 
     private async Task<SubscriptionView> ViewAsync(string id) => (await AskAsync(new GetSubscription(id))).Value!;
+
+    private async Task<bool> IsUnsetAsync(string id, string name) => SettingsTable.Find(name)!.Stored(await ReadAsync(id)) is null;
 
     /// <summary>The stored settings, with their secrets decrypted.</summary>
     private async Task<SubscriptionSettings> ReadAsync(string id) =>

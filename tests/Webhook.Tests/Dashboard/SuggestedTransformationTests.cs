@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Tests.Dashboard;
 
@@ -24,6 +25,21 @@ public sealed class SuggestedTransformationTests
         Assert.Null(transformed.Error);
         Assert.True(JsonNode.DeepEquals(JsonNode.Parse(sent), JsonNode.Parse(transformed.Body.Span)), Encoding.UTF8.GetString(transformed.Body.Span));
         Assert.Null(SuggestedTransformation.For(Lacking(field), suggested.Expression));
+    }
+
+    [Fact]
+    public void The_fallback_for_a_payload_field_has_the_type_of_that_field()
+    {
+        var sample = Encoding.UTF8.GetBytes(Repository.Read("docs", "lesson.json"));
+        var fields = Shape.Event.Descendants.Where(field => field.Schema is { Kind: not FieldKind.Object }).ToList();
+        Assert.Contains(fields, field => field.Name == "lesson.retake_score");
+        foreach (var path in fields.Select(field => field.Name))
+        {
+            var fallback = SuggestedTransformation.For(Lacking(path), null)!.Fallback;
+            var result = PayloadTransformer.Transform($"{{same: type({path}) == type({fallback})}}", sample);
+            Assert.True(
+                (bool)JsonNode.Parse(result.Body.Span)!["same"]!, $"SuggestedTransformation.FillerFor gives {path} the value {fallback}.");
+        }
     }
 
     [Fact]

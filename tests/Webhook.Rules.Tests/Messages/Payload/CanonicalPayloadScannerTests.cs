@@ -97,6 +97,17 @@ public sealed class CanonicalPayloadScannerTests
             iter: 50_000);
 
     [Fact]
+    public void A_value_of_any_kind_that_a_fields_scanner_accepts_is_unchanged_by_the_full_reader()
+    {
+        var values = Enum.GetValues<FieldKind>().SelectMany(ValuesOf).ToList();
+        foreach (var field in PayloadField.Root.SelectMany(field => field.Fields ?? [field]))
+        {
+            var accepted = values.Count(value => Check(Encoding.UTF8.GetBytes(ObjectWith(PayloadField.Root, field, value))));
+            Assert.True(accepted > 0, $"The scanner accepts no value of {field.Name}.");
+        }
+    }
+
+    [Fact]
     public void Both_validators_of_a_number_accept_its_declared_limit_and_no_more()
     {
         var numbers = PayloadField.Root.SelectMany(field => field.Fields ?? [field])
@@ -159,6 +170,17 @@ public sealed class CanonicalPayloadScannerTests
         Assert.True(fault is null, $"{fault?.Field}: {fault?.Detail} in {Encoding.UTF8.GetString(payload)}");
         Assert.True(payload.AsSpan().SequenceEqual(canonical), $"The full reader changes {Encoding.UTF8.GetString(payload)}");
         return true;
+    }
+
+    /// <summary>Returns an object with every field. Only <paramref name="changed"/> may be invalid.</summary>
+    private static string ObjectWith(PayloadField[] fields, PayloadField changed, string value)
+    {
+        return $"{{{string.Join(',', fields.Select(field => $"\"{field.Name}\":{ValueOf(field)}"))}}}";
+
+        string ValueOf(PayloadField field) =>
+            field.Fields is { } inner ? ObjectWith(inner, changed, value)
+            : ReferenceEquals(field, changed) ? value
+            : ValuesOf(field.Kind)[0];
     }
 
     private static Gen<string> ObjectOf(PayloadField[] fields)

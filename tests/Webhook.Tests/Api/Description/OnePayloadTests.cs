@@ -167,7 +167,8 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
             "integer" or "number" => FieldKind.Number,
             "date" => FieldKind.Date,
             "object" => FieldKind.Object,
-            _ => FieldKind.Text,
+            "string" or "URL" => FieldKind.Text,
+            _ => throw new NotSupportedException($"Add the type {Type} of {Path} to {nameof(OnePayloadTests)}."),
         };
     }
 

@@ -8,8 +8,10 @@ namespace Webhook.Delivery;
 /// Runs each POST under a permit from the limiter. A POST that fails because of a node fault does not count as an attempt: it is
 /// retried with exponential backoff, and the health check reports the fault.
 /// </summary>
+/// <remarks><c>throwIfPaused</c> runs before each POST, because a process that was frozen may have lost its shards.</remarks>
 internal sealed class PostQueue(
-    IWebhookPoster poster, DeliveryLimiter limiter, TransformationScheduler transformations, TimeProvider clock)
+    IWebhookPoster poster, DeliveryLimiter limiter, TransformationScheduler transformations, TimeProvider clock,
+    Action? throwIfPaused)
     : IPostQueue,
         IHealthCheck,
         IDisposable
@@ -21,6 +23,7 @@ internal sealed class PostQueue(
     private readonly DeliveryLimiter _limiter = limiter;
     private readonly TransformationScheduler _transformations = transformations;
     private readonly TimeProvider _clock = clock;
+    private readonly Action? _throwIfPaused = throwIfPaused;
     private readonly CancellationTokenSource _stopped = new();
     private long _deliveredAt = long.MinValue;
     private int _delayedPosts;
@@ -172,6 +175,7 @@ internal sealed class PostQueue(
             PostResult? result = null;
             try
             {
+                owner._throwIfPaused?.Invoke();
                 result = await owner._poster.PostAsync(_request, owner._stopped.Token);
             }
             catch (OperationCanceledException)

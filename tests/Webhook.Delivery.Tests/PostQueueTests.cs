@@ -82,6 +82,15 @@ public sealed class PostQueueTests
     }
 
     [Fact]
+    public async Task No_POST_starts_after_the_process_was_paused()
+    {
+        var poster = new ScriptedPoster(Delivered);
+        using var queue = CreateQueue(poster, TimeProvider.System, throwIfPaused: () => throw new InvalidOperationException());
+        await Posting.Begin(queue, Request, Posting.Now).Completion.WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal(0, poster.Made);
+    }
+
+    [Fact]
     public async Task Node_fault_is_not_an_attempt_and_degrades_health_until_the_POST_is_sent()
     {
         var clock = new CountingClock();
@@ -167,8 +176,9 @@ public sealed class PostQueueTests
             Task.FromResult(results[Math.Min(Interlocked.Increment(ref _made), results.Length) - 1]);
     }
 
-    private static PostQueue CreateQueue(IWebhookPoster poster, TimeProvider clock, TransformationScheduler? scheduler = null) =>
-        new(poster, new DeliveryLimiter(1, 1, clock), scheduler ?? new(), clock);
+    private static PostQueue CreateQueue(
+        IWebhookPoster poster, TimeProvider clock, TransformationScheduler? scheduler = null, Action? throwIfPaused = null) =>
+        new(poster, new DeliveryLimiter(1, 1, clock), scheduler ?? new(), clock, throwIfPaused);
 
     private sealed class BrokenPoster : IWebhookPoster
     {

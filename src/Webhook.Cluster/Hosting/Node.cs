@@ -94,7 +94,8 @@ public static partial class Node
         }
 
         var file = DatabaseFile.Inspect(options.Persistence);
-        var database = DatabaseSetup.Open(options, isOwnProcess);
+        var throwIfPaused = StartPauseGuard(options.Cluster, isOwnProcess);
+        var database = DatabaseSetup.Open(options.Persistence, throwIfPaused);
         builder.AddWebhookLogging();
         builder.FindWebhookAssets();
         builder.ConfigureWebhookServer(options.Http);
@@ -104,7 +105,7 @@ public static partial class Node
         services.AddWebhookHost(options);
         services.AddWebhookDatabase(database);
         services.AddWebhookSecurity(options, database);
-        services.AddWebhookFeatures(options);
+        services.AddWebhookFeatures(options, throwIfPaused);
         services.AddWebhookApi();
         services.AddWebhookDashboard(options.Dashboard, options.SignIn, options.Http.PublicUrl);
         services.AddWebhookReadiness();
@@ -126,6 +127,12 @@ public static partial class Node
         BuildEndpointsOnce(node);
         return node;
     }
+
+    /// <summary>A standalone node needs no pause guard, because no other node could take over its shards.</summary>
+    private static Action? StartPauseGuard(ClusterOptions options, bool isOwnProcess) =>
+        isOwnProcess && !options.IsStandalone
+            ? ProcessPauseGuard.StartForProcess(PeerFailure.MinStableAfter).ThrowIfPaused
+            : null;
 
     private static void ConfigureAkka(
         AkkaConfigurationBuilder akka, IServiceProvider services, WebhookOptions options, Database database)

@@ -2,13 +2,13 @@ namespace Webhook.Cluster.Clustering;
 
 /// <summary>
 /// Detects that this process was paused, for example with its virtual machine. The other nodes may have downed it and taken over
-/// its subscriptions in the meantime, so it must exit before it writes anything.
+/// its subscriptions in the meantime, so it must exit before it writes or delivers anything.
 /// </summary>
 /// <remarks>
 /// A thread updates a timestamp every 250 ms. Database code also checks that timestamp, because after a pause it may run before
 /// the thread does. The check precedes each SQL statement instead of running in the actor, because batches wait between the two;
 /// that also covers snapshots and all other tables. A transaction that was already open cannot commit later: PostgreSQL aborts it
-/// after 5 idle seconds.
+/// after 5 idle seconds. The check also precedes each POST, because retries that became due during the pause start at once.
 /// </remarks>
 public sealed class ProcessPauseGuard : IDisposable
 {
@@ -42,7 +42,7 @@ public sealed class ProcessPauseGuard : IDisposable
     /// </summary>
     public static ProcessPauseGuard StartForProcess(TimeSpan limit) => new(limit, TimeProvider.System, Exit);
 
-    /// <summary>Call this before each database statement.</summary>
+    /// <summary>Call this before each database statement and each POST.</summary>
     /// <exception cref="InvalidOperationException">The process was paused for too long and is about to exit.</exception>
     public void ThrowIfPaused()
     {

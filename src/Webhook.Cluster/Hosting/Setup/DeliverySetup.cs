@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Hosting;
 internal static class DeliverySetup
 {
     public static IServiceCollection AddWebhookDelivery(
-        this IServiceCollection services, DeliveryOptions options, PersistenceOptions persistence)
+        this IServiceCollection services, DeliveryOptions options, PersistenceOptions persistence, Action? throwIfPaused)
     {
         var checks = services.AddHealthChecks();
         if (options.Enabled)
@@ -34,7 +34,9 @@ internal static class DeliverySetup
                 s.GetRequiredService<DeliveryOptions>().MaxInFlightPerNode,
                 s.GetRequiredService<DeliveryOptions>().MaxInFlightPerHost, s.GetRequiredService<TimeProvider>()))
             .AddSingleton<TransformationScheduler>()
-            .AddSingleton<IPostQueue, PostQueue>();
+            .AddSingleton<IPostQueue>(s => new PostQueue(
+                s.GetRequiredService<IWebhookPoster>(), s.GetRequiredService<DeliveryLimiter>(),
+                s.GetRequiredService<TransformationScheduler>(), s.GetRequiredService<TimeProvider>(), throwIfPaused));
     }
 
     private static DeliveryPolicy CreatePolicy(DeliveryOptions options, PersistenceOptions persistence) =>

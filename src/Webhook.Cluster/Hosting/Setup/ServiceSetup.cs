@@ -17,11 +17,12 @@ namespace Webhook.Cluster.Hosting;
 internal static class ServiceSetup
 {
     /// <summary>Hosted services start in this order, and stop in reverse.</summary>
-    public static IServiceCollection AddWebhookFeatures(this IServiceCollection services, WebhookOptions options)
+    public static IServiceCollection AddWebhookFeatures(
+        this IServiceCollection services, WebhookOptions options, Action? throwIfPaused)
     {
         var publicUrl = options.Http.PublicUrl ?? "";
         return services
-            .AddWebhookDelivery(options.Delivery, options.Persistence)
+            .AddWebhookDelivery(options.Delivery, options.Persistence, throwIfPaused)
             .AddWebhookClustering(options)
             .AddWebhookSubscriptions(options.Delivery.Interval, publicUrl)
             .AddWebhookRejections()

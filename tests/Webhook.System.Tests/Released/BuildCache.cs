@@ -65,11 +65,13 @@ internal static class BuildCache
             DeleteInterruptedBuilds();
             var built = Path.Combine(work, "built");
             // The build may start the compiler server, which outlives it and would be slow with the tests' JIT settings.
-            await ToolRun.OfAsync(
+            var output = await ToolRun.OfAsync(
             [
-                "env", "-u", "DOTNET_TieredCompilation", "-u", "DOTNET_JITMinOpts",
+                "env", "-u", "DOTNET_TieredCompilation", "-u", "DOTNET_JITMinOpts", "DOTNET_CLI_UI_LANGUAGE=en",
                 "dotnet", "build", .. await prepare(work), "--output", built, $"-p:{Properties}",
             ]);
+            // After SIGTERM, an unfinished build can exit with 0.
+            Assert.Contains("Build succeeded", output, StringComparison.Ordinal);
             UseCompiledLibraries(built);
             Directory.Move(built, folder);
         }

@@ -33,7 +33,8 @@ internal static class SubscriptionEndpoints
             .WithName("ConfirmSubscription").Requires(Operation.ConfirmState).WithSummary("Get a subscription after a commit")
             .WithDescription(
                 "While a synchronous standby is unavailable, a `GET` can show a change that has failed with 503, and that a "
-                    + "failover will undo. This request first waits until earlier changes are durable. It changes nothing.")
+                    + "failover will undo. This request first waits until earlier changes are durable. It changes no setting "
+                    + "or event.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapDelete("/{id}", CancelAsync)
             .WithName("CancelSubscription").Requires(Operation.Cancel)

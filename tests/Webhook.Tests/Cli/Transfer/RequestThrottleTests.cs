@@ -22,15 +22,26 @@ public sealed class RequestThrottleTests : IDisposable
     public async Task Requests_finish_under_a_rate_limit_in_less_than_three_times_its_minimum(HttpStatusCode status, int limit, double seconds)
     {
         const int count = 300;
-        var (window, used, gate) = (0L, 0, new Lock());
-        await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 16 }, async (_, _) => await _throttle.SendAsync(() =>
+        const int workers = 16;
+        var (window, used, arrived, gate) = (0L, 0, 0, new Lock());
+        var allWorkersHaveSent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = workers }, async (_, _) => await _throttle.SendAsync(async () =>
         {
+            bool isRejected;
             lock (gate)
             {
                 var current = (long)(_clock.Elapsed.TotalSeconds / seconds);
                 (window, used) = (current, current == window ? used + 1 : 1);
-                return used > limit ? throw Error(status) : Task.FromResult(default(JsonElement));
+                isRejected = used > limit;
+                if (++arrived == workers)
+                {
+                    allWorkersHaveSent.SetResult();
+                }
             }
+
+            // A response makes this clock skip ahead, so the other workers' first requests would arrive many seconds late.
+            await allWorkersHaveSent.Task;
+            return isRejected ? throw Error(status) : default(JsonElement);
         }));
 
         // The waits of concurrent 503s overlap, but this clock adds them up.

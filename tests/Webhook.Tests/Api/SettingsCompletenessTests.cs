@@ -601,7 +601,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     private async Task<SubscriptionView> ViewAsync(string id) => (await AskAsync(new GetSubscription(id))).Value!;
 
-    private async Task<bool> IsUnsetAsync(string id, string name) => SettingsTable.Find(name)!.Stored(await ReadAsync(id)) is null;
+    private async Task<bool> IsUnsetAsync(string id, string name) =>
+        SettingsTable.Find(name)!.Stored(await ReadAsync(id)) is null;
 
     /// <summary>The stored settings, with their secrets decrypted.</summary>
     private async Task<SubscriptionSettings> ReadAsync(string id) =>

@@ -38,7 +38,8 @@ public sealed class SuggestedTransformationTests
             var fallback = SuggestedTransformation.For(Lacking(path), null)!.Fallback;
             var result = PayloadTransformer.Transform($"{{same: type({path}) == type({fallback})}}", sample);
             Assert.True(
-                (bool)JsonNode.Parse(result.Body.Span)!["same"]!, $"SuggestedTransformation.FillerFor gives {path} the value {fallback}.");
+                (bool)JsonNode.Parse(result.Body.Span)!["same"]!,
+                $"SuggestedTransformation.FillerFor gives {path} the value {fallback}.");
         }
     }
 

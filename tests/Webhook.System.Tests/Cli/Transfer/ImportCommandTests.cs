@@ -70,7 +70,8 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
             "--Webhook:ApiKeys:0:Name=ops", $"--Webhook:ApiKeys:0:Key={Operator}", "--Webhook:ApiKeys:0:Role=operator",
             "--Webhook:ApiKeys:1:Name=audit", $"--Webhook:ApiKeys:1:Key={Reader}", "--Webhook:ApiKeys:1:Role=reader");
         const string Rows = $"id,callback_url\nsame,{Url}";
-        Assert.DoesNotContain("cannot confirm", (await ImportAsync(node, Rows, "--key", Operator)).Error, StringComparison.Ordinal);
+        var byOperator = await ImportAsync(node, Rows, "--key", Operator);
+        Assert.DoesNotContain("cannot confirm", byOperator.Error, StringComparison.Ordinal);
 
         var (code, output, error) = await ImportAsync(node, Rows, "--key", Reader);
 

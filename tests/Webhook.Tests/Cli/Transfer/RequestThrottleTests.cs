@@ -25,7 +25,8 @@ public sealed class RequestThrottleTests : IDisposable
         const int workers = 16;
         var (window, used, arrived, gate) = (0L, 0, 0, new Lock());
         var allWorkersHaveSent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = workers }, async (_, _) => await _throttle.SendAsync(async () =>
+        var options = new ParallelOptions { MaxDegreeOfParallelism = workers };
+        await Parallel.ForAsync(0, count, options, async (_, _) => await _throttle.SendAsync(async () =>
         {
             bool isRejected;
             lock (gate)

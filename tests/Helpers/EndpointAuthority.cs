@@ -38,10 +38,11 @@ internal sealed class EndpointAuthority : IDisposable
     /// <summary>A certificate with its key that is good for a day, or has been until yesterday.</summary>
     /// <param name="expired">Which of the two.</param>
     /// <param name="named">Where the certificate says that its issuer's can be fetched, and whether it was revoked; null for nowhere.</param>
-    public X509Certificate2 Issue(bool expired = false, Uri? named = null)
+    /// <param name="host">The DNS name that the certificate covers, next to 127.0.0.1.</param>
+    public X509Certificate2 Issue(bool expired = false, Uri? named = null, string host = "localhost")
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var issued = Issue(new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256), expired, named);
+        using var issued = Issue(new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256), expired, named, host);
         return issued.CopyWithPrivateKey(key);
     }
 
@@ -55,11 +56,11 @@ internal sealed class EndpointAuthority : IDisposable
 
     public void Dispose() => _certificate.Dispose();
 
-    private X509Certificate2 Issue(CertificateRequest request, bool expired, Uri? named)
+    private X509Certificate2 Issue(CertificateRequest request, bool expired, Uri? named, string host = "localhost")
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
-        names.AddDnsName("localhost");
+        names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
         if (named is not null)
         {

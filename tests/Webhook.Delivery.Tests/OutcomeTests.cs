@@ -327,6 +327,23 @@ public sealed class OutcomeTests
         Assert.Null((await poster.PostAsync(Posting.Request(page.Url), CancellationToken.None)).Warning);
     }
 
+    [Theory]
+    [InlineData("hr_hooks.customer.test", true)]
+    [InlineData("hr_hooks.other.test", false)]
+    [InlineData("hr.hooks.customer.test", false)]
+    public async Task Wildcard_error_names_an_underscore_only_if_that_is_the_cause(string host, bool isCause)
+    {
+        Linux.Require("its rules for wildcards");
+        using var authority = new EndpointAuthority();
+        await using var endpoint = await TlsEndpoint.StartAsync(authority.Issue(host: "*.customer.test"));
+        var names = new ScriptedNames([IPAddress.Loopback]);
+
+        var result = await Posting.PostAsync(new Uri($"https://{host}:{endpoint.Url.Port}/"), names: names);
+
+        Assert.Contains($"not for {host}", result.Error, StringComparison.Ordinal);
+        Assert.Equal(isCause, result.Error!.Contains("underscore", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_certificate_for_another_host_names_both()
     {

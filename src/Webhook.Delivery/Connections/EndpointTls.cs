@@ -18,6 +18,9 @@ internal sealed class EndpointTls
 {
     private const int MaxLegacyServers = 10_000;
 
+    /// <summary>OpenSSL's <c>SSL_R_UNSAFE_LEGACY_RENEGOTIATION_DISABLED</c>.</summary>
+    private const int UnsafeLegacyRenegotiation = 338;
+
     /// <summary>
     /// The cipher suites that current browsers and curl offer. On Linux, .NET offers only a few of them by default, and many
     /// older servers support none of those.
@@ -269,17 +272,23 @@ internal sealed class EndpointTls
             null when failure is IOException =>
                 "the endpoint closed the connection. Check that HTTPS is enabled on this port, and that no firewall is "
                 + "blocking it.",
+            null when ReasonOf(failure.GetBaseException()) == UnsafeLegacyRenegotiation =>
+                "the server does not support secure renegotiation (RFC 5746). Enable it or TLS 1.3 on the server or its load "
+                + "balancer, which may need an update.",
             null =>
                 $"the server's TLS configuration is invalid or unsupported (error {failure.GetBaseException().HResult:X8}). "
                 + "Enable TLS 1.2 or 1.3 on the server, with the cipher suites that current browsers use.",
         };
 
-    /// <summary>OpenSSL reports an alert as 1000 plus the alert's number, in the low 23 bits of the error code.</summary>
+    /// <summary>OpenSSL's reason code is in the low 23 bits of its error code.</summary>
+    private static int? ReasonOf(Exception failure) => failure is CryptographicException ? failure.HResult & 0x7fffff : null;
+
+    /// <summary>OpenSSL's reason code for an alert is 1000 plus the alert's number.</summary>
     private static int? AlertOf(Exception failure)
     {
         for (var e = failure; e is not null; e = e.InnerException)
         {
-            if (e is CryptographicException && (e.HResult & 0x7fffff) is > 1000 and < 1256 and var reason)
+            if (ReasonOf(e) is > 1000 and < 1256 and var reason)
             {
                 return reason - 1000;
             }
@@ -318,6 +327,14 @@ internal sealed class EndpointTls
         return names.Count == 0 ? "no host" : $"{string.Join(", ", shown)}{(names.Count > 3 ? " and others" : "")}";
     }
 
+    /// <summary>curl and browsers accept such a name, so the mismatch needs an explanation.</summary>
+    private static bool FailsOnlyForUnderscore(X509Certificate2? certificate, string host) =>
+        host.Split('.', 2) is [var label, var parent]
+        && label.Contains('_', StringComparison.Ordinal)
+        && certificate is not null
+        && certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().SelectMany(names => names.EnumerateDnsNames())
+            .Contains($"*.{parent.TrimEnd('.')}", StringComparer.OrdinalIgnoreCase);
+
     /// <summary>Describes each certificate error, with its .NET name so that users can search for it.</summary>
     private static IEnumerable<string> CertificateProblems(
         SslPolicyErrors errors, X509Chain? chain, string host, bool hasTrustedCa)
@@ -325,7 +342,8 @@ internal sealed class EndpointTls
         var leaf = chain?.ChainElements.FirstOrDefault()?.Certificate;
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            yield return $"is for {NamesIn(leaf)}, not for {host} (RemoteCertificateNameMismatch)";
+            var cause = FailsOnlyForUnderscore(leaf, host) ? ", because a wildcard does not match a name with an underscore" : "";
+            yield return $"is for {NamesIn(leaf)}, not for {host}{cause} (RemoteCertificateNameMismatch)";
         }
 
         foreach (var flag in chain?.ChainStatus.Select(s => s.Status).Distinct() ?? [])

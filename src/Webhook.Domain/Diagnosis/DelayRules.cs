@@ -101,8 +101,8 @@ internal static class DelayRules
         var accepted = timeline.AcceptedAt;
         if (DescribeArrival(timeline) is { } arrival)
         {
-            yield return $"{arrival} ({TimeText.Utc(timeline.CompletedAt!.Value)}). The sender may have been held up, or may "
-                + "have sent a past result on purpose.";
+            yield return $"{arrival} ({TimeText.Utc(timeline.CompletedAt!.Value)}). The sender may have been held up, may "
+                + "have sent a past result on purpose, or may have a wrong clock or time zone.";
         }
 
         if (!IsLate(timeline))

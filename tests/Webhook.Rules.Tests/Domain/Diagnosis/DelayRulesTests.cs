@@ -49,7 +49,7 @@ public sealed class DelayRulesTests
 
         Assert.False(delay.Late);
         Assert.Equal("3 days after completion", delay.Summary);
-        Assert.Matches("sender 3 days after.*may have.*on purpose", delay.Explanation);
+        Assert.Matches("sender 3 days after.*may have.*on purpose.*clock or time zone", delay.Explanation);
     }
 
     [Fact]

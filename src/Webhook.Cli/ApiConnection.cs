@@ -222,7 +222,8 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
     {
         if ((int)response.StatusCode is >= 300 and < 400 && response.Headers.Location is { } target)
         {
-            throw new ApiException($"{(int)response.StatusCode}: {url} redirects to {target}. Pass that URL as --url.");
+            var advice = RedirectAdvice.For(_http.BaseAddress!, response.RequestMessage!.RequestUri!, target);
+            throw new ApiException($"{(int)response.StatusCode}: {advice}");
         }
 
         var bytes = await response.Content.ReadAsByteArrayAsync();

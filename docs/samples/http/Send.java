@@ -17,7 +17,8 @@ class Send {
                 if (status == 202 && response.body().contains("\"receipt\"")) return response;
                 if (status == 404 && response.body().contains(":subscription-not-found")) return response;
                 if (status < 500 && status != 408 && retryAfter.isEmpty()) {
-                    throw new IllegalStateException("Not sent, so keep the event: " + status + " " + response.body());
+                    var detail = response.headers().firstValue("Location").orElse(response.body());
+                    throw new IllegalStateException("Not sent, so keep the event: " + status + " " + detail);
                 }
                 wait = retryAfter.orElse(1);
             } catch (IOException noResponse) {

@@ -3,7 +3,7 @@ function send(string $subscription, string $eventId, string $lesson): array
 {
     $url = rtrim(getenv('WEBHOOK_URL'), '/') . "/v1/subscriptions/$subscription/events";
     $headers = ['Content-Type: application/json', "Idempotency-Key: $eventId", 'Authorization: Bearer ' . getenv('WEBHOOK_KEY')];
-    $request = ['method' => 'POST', 'header' => $headers, 'content' => $lesson, 'timeout' => 30, 'ignore_errors' => true];
+    $request = ['method' => 'POST', 'header' => $headers, 'content' => $lesson, 'timeout' => 30, 'ignore_errors' => true, 'follow_location' => 0];
     while (true) {
         $response = @fopen($url, 'r', false, stream_context_create(['http' => $request]));
         $responseHeaders = $response ? implode("\n", stream_get_meta_data($response)['wrapper_data']) : '';
@@ -15,7 +15,8 @@ function send(string $subscription, string $eventId, string $lesson): array
             if ($isAccepted || ($status === 404 && str_contains($body, ':subscription-not-found'))) {
                 return [$status, $body];
             }
-            throw new RuntimeException("Not sent, so keep the event: $status $body");
+            $detail = preg_match('/^Location: (\S+)/im', $responseHeaders, $location) ? $location[1] : $body;
+            throw new RuntimeException("Not sent, so keep the event: $status $detail");
         }
         sleep($hasRetryAfter ? (int) $retryAfter[1] : 1);
     }

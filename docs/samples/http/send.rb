@@ -9,7 +9,7 @@ def send_event(subscription, event_id, lesson)
       status, retry_after = response.code.to_i, response["Retry-After"]
       return status, response.body if status == 202 && response.body.include?('"receipt"')
       return status, response.body if status == 404 && response.body.include?(":subscription-not-found")
-      raise "Not sent, so keep the event: #{status} #{response.body}" if status < 500 && status != 408 && !retry_after
+      raise "Not sent, so keep the event: #{status} #{response["Location"] || response.body}" if status < 500 && status != 408 && !retry_after
     rescue SocketError, SystemCallError, IOError, Timeout::Error
       retry_after = nil
     end

@@ -76,12 +76,12 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task Redirect_error_names_the_target_URL()
+    public async Task Redirect_error_names_the_base_URL_that_works()
     {
         await using var program = await OtherProgram.StartAsync(Results.Redirect("https://webhooks.example.com/v1/subscriptions"));
         var (code, output, error) = await CommandRunner.RunWithKeyAsync(Secret, "subscription", "list", "--url", program.Url);
         Assert.Equal((1, ""), (code, output));
-        Assert.StartsWith($"302: {program.Url}/ redirects to https://webhooks.example.com/v1/subscriptions.", error, StringComparison.Ordinal);
+        Assert.Matches(@"^302: .*--url https://webhooks\.example\.com\s*$", error);
     }
 
     [Theory]

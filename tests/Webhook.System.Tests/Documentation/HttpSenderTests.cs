@@ -37,6 +37,10 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         // A firewall's bot check returns 202 without a receipt.
         var challenged = await RunAsync(language, subscription, $"{node.Url}/status/202", succeeds: false);
         Assert.Contains("keep the event: 202", challenged, StringComparison.Ordinal);
+
+        // Following the redirect would turn the POST into a GET.
+        var redirected = await RunAsync(language, subscription, $"{node.Url}/moved", succeeds: false);
+        Assert.Matches("keep the event: 301 .*/new/v1/subscriptions", redirected);
     }
 
     private static async Task<string> RunAsync(string language, string subscription, string url, bool succeeds = true)
@@ -92,6 +96,7 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         {
             var flaky = new FlakyNode(node);
             flaky.Routes.MapPost("/status/{status}/{**rest}", (int status) => Results.StatusCode(status));
+            flaky.Routes.MapPost("/moved/{**rest}", (string rest) => Results.Redirect($"{flaky.Url}/new/{rest}", true));
             return StartAsync(flaky);
         }
     }

@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -10,11 +11,11 @@ internal abstract class LoopbackServer : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
-    protected LoopbackServer(int port = 0)
+    protected LoopbackServer(int port = 0, IPAddress? address = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddRoutingCore();
-        builder.WebHost.UseKestrelCore().UseUrls($"http://127.0.0.1:{port}");
+        builder.WebHost.UseKestrelCore().UseUrls($"http://{new IPEndPoint(address ?? IPAddress.Loopback, port)}");
         _app = builder.Build();
     }
 

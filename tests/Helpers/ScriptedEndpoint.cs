@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
@@ -13,7 +14,8 @@ internal sealed class ScriptedEndpoint : LoopbackServer
     /// <summary>How many 2xx responses each event got.</summary>
     private readonly ConcurrentDictionary<(string Subscription, string EventId), int> _delivered = new();
 
-    private ScriptedEndpoint(Func<Received, Reply> answer, TimeSpan delay)
+    private ScriptedEndpoint(Func<Received, Reply> answer, TimeSpan delay, IPAddress? address)
+        : base(address: address)
     {
         Answer = answer;
         Routes.MapPost("/{subscription}", async (string subscription, HttpContext context) =>
@@ -76,8 +78,9 @@ internal sealed class ScriptedEndpoint : LoopbackServer
     public int Duplicates => _delivered.Values.Sum(times => times - 1);
 
     /// <summary>Starts an endpoint, which by default returns 200 immediately.</summary>
-    public static Task<ScriptedEndpoint> StartAsync(Func<Received, Reply>? answer = null, TimeSpan delay = default) =>
-        StartAsync(new ScriptedEndpoint(answer ?? (_ => StatusCodes.Status200OK), delay));
+    public static Task<ScriptedEndpoint> StartAsync(
+        Func<Received, Reply>? answer = null, TimeSpan delay = default, IPAddress? address = null) =>
+        StartAsync(new ScriptedEndpoint(answer ?? (_ => StatusCodes.Status200OK), delay, address));
 
     public string UrlOf(string subscription) => $"{Address}/{subscription}";
 

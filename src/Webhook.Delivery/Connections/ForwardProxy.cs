@@ -65,11 +65,12 @@ internal sealed class ForwardProxy
             var target = string.Create(CultureInfo.InvariantCulture, $"{host}:{port}");
             await stream.WriteAsync(
                 Encoding.ASCII.GetBytes($"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n{_authorization}\r\n"), cancellation);
-            if (await ReadStatusAsync(stream, cancellation) is var status and not (>= 200 and < 300))
+            var (status, headers) = await ReadResponseAsync(stream, cancellation);
+            if (status is not (>= 200 and < 300))
             {
                 throw status switch
                 {
-                    401 or 407 => new ProxyException(
+                    401 or 407 when !IsSmokescreenError(headers) => new ProxyException(
                         $"Proxy authentication failed (HTTP {status}). This service's operators need to correct the credentials.",
                         ErrorKind.NodeFault),
                     >= 500 => new ProxyException(
@@ -93,6 +94,13 @@ internal sealed class ForwardProxy
             throw;
         }
     }
+
+    /// <summary>
+    /// Smokescreen denies a destination with 407 and this header. A missing <c>Proxy-Authenticate</c> would prove nothing,
+    /// because some proxies refuse a password without it.
+    /// </summary>
+    private static bool IsSmokescreenError(string[] headers) =>
+        headers.Any(header => header.StartsWith("X-Smokescreen-Error:", StringComparison.OrdinalIgnoreCase));
 
     private async Task<Stream> ConnectToProxyAsync(CancellationToken cancellation)
     {
@@ -119,7 +127,7 @@ internal sealed class ForwardProxy
     /// Reads the proxy's status line and headers. This cannot consume tunnel data, because in HTTP and TLS the client sends
     /// first.
     /// </summary>
-    private static async Task<int> ReadStatusAsync(Stream stream, CancellationToken cancellation)
+    private static async Task<(int Status, string[] Headers)> ReadResponseAsync(Stream stream, CancellationToken cancellation)
     {
         var head = new byte[MaxHeaderBytes];
         var length = 0;
@@ -132,10 +140,11 @@ internal sealed class ForwardProxy
             }
         }
 
-        var line = Encoding.ASCII.GetString(head, 0, length).Split("\r\n")[0].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        var lines = Encoding.ASCII.GetString(head, 0, length).Split("\r\n\r\n")[0].Split("\r\n");
+        var line = lines[0].Split(' ', StringSplitOptions.RemoveEmptyEntries);
         return line is [var version, var status, ..] && version.StartsWith("HTTP/", StringComparison.Ordinal)
             && int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var code)
-                ? code
+                ? (code, lines[1..])
                 : throw new ProxyException(
                     "Proxy returned an invalid HTTP response.", ErrorKind.NodeFault);
     }

@@ -34,8 +34,11 @@ public sealed class DeliveryOptions
     /// <summary>The maximum number of events that a subscription can hold.</summary>
     public int OutboxLimit { get; set; } = 10_000;
 
-    /// <summary>Private, loopback or reserved networks that deliveries may reach, in CIDR notation.</summary>
+    /// <summary>Private, loopback, reserved or blocked networks that deliveries may reach, in CIDR notation.</summary>
     public string[] AllowedNetworks { get; set; } = [];
+
+    /// <summary>Internal networks with global addresses, in CIDR notation. They are blocked as reserved networks are.</summary>
+    public string[] BlockedNetworks { get; set; } = [];
 
     /// <summary>Whether callback URLs may use plain <c>http</c>.</summary>
     public bool AllowHttp { get; set; }

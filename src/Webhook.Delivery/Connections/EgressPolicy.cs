@@ -23,19 +23,18 @@ public sealed class EgressPolicy
     private const string Advice = "is private or otherwise reserved; use an address that is reachable from the internet";
 
     private readonly IPNetwork[] _allowed;
+    private readonly IPNetwork[] _blocked;
     private readonly bool _allowHttp;
 
-    /// <summary>Creates a policy that allows all public addresses and <paramref name="allowedNetworks"/>.</summary>
+    /// <summary>Creates a policy that allows <paramref name="allowedNetworks"/>, and public addresses unless blocked.</summary>
     /// <param name="allowedNetworks">See <see cref="DeliveryOptions.AllowedNetworks"/>.</param>
     /// <param name="allowHttp">See <see cref="DeliveryOptions.AllowHttp"/>.</param>
+    /// <param name="blockedNetworks">See <see cref="DeliveryOptions.BlockedNetworks"/>.</param>
     /// <exception cref="FormatException">An entry is neither a network nor an IP address.</exception>
-    public EgressPolicy(IEnumerable<string> allowedNetworks, bool allowHttp = true)
+    public EgressPolicy(IEnumerable<string> allowedNetworks, bool allowHttp = true, IEnumerable<string>? blockedNetworks = null)
     {
-        _allowed =
-        [
-            .. allowedNetworks.Select(n =>
-                Networks.Parse(n) ?? throw new FormatException($"'{n}' is neither a CIDR network nor an IP address.")),
-        ];
+        _allowed = [.. allowedNetworks.Select(ParseNetwork)];
+        _blocked = [.. Reserved, .. (blockedNetworks ?? []).Select(ParseNetwork)];
         _allowHttp = allowHttp;
     }
 
@@ -105,11 +104,14 @@ public sealed class EgressPolicy
         return isLocal ? IPAddress.Loopback : IPAddress.TryParse(host, out var literal) ? literal : null;
     }
 
+    private static IPNetwork ParseNetwork(string text) =>
+        Networks.Parse(text) ?? throw new FormatException($"'{text}' is neither a CIDR network nor an IP address.");
+
     private bool IsAllowed(IPAddress address) =>
         _allowed.Any(n => n.Contains(address))
         || (
             address is not { AddressFamily: AddressFamily.InterNetworkV6, ScopeId: not 0 }
-            && !Reserved.Any(n => n.Contains(address)));
+            && !_blocked.Any(n => n.Contains(address)));
 }
 
 /// <summary>The IPv4 addresses embedded in an IPv6 address. Translators and tunnels forward traffic to them.</summary>

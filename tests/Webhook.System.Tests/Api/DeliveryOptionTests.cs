@@ -70,6 +70,17 @@ public sealed class DeliveryOptionTests
         Assert.Empty(endpoint.All);
     }
 
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task BlockedNetworks_reaches_the_policy_of_all_requests()
+    {
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:BlockedNetworks:0=2600:1f18::/56");
+        var policy = node.Services.GetRequiredService<EgressPolicy>();
+
+        Assert.NotNull(policy.GetBlockReason(IPAddress.Parse("2600:1f18::1")));
+        Assert.Null(policy.GetBlockReason(IPAddress.Parse("2600:1f19::1")));
+    }
+
     [Theory]
     [InlineData("127.0.0.1")]
     [InlineData("customer.example", "--Webhook:Delivery:ProxyLooksUpNames=true")]

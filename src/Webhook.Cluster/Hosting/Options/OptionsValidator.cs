@@ -157,9 +157,37 @@ internal static class OptionsValidator
         }
 
         foreach (var error in Networks("Webhook:Delivery:AllowedNetworks", options.AllowedNetworks)
+            .Concat(Networks("Webhook:Delivery:BlockedNetworks", options.BlockedNetworks))
+            .Concat(IneffectiveBlocks(options))
             .Concat(Networks("Webhook:Delivery:SourceAddresses", options.SourceAddresses)))
         {
             yield return error;
+        }
+    }
+
+    /// <summary>Reports the blocked networks that would block nothing.</summary>
+    private static IEnumerable<string> IneffectiveBlocks(DeliveryOptions options)
+    {
+        var allowed = Array.ConvertAll(options.AllowedNetworks, Webhook.Delivery.Networks.Parse);
+        foreach (var (index, text) in options.BlockedNetworks.Index())
+        {
+            if (Webhook.Delivery.Networks.Parse(text) is not { } blocked)
+            {
+                continue;
+            }
+
+            var key = $"Webhook:Delivery:BlockedNetworks:{index}";
+            var covering = Array.FindIndex(
+                allowed, network => network?.PrefixLength <= blocked.PrefixLength && network.Value.Contains(blocked.BaseAddress));
+            if (EmbeddedIPv4.From(blocked.BaseAddress).IsTranslated)
+            {
+                yield return $"{key} is an IPv4 network in IPv6 notation. Use its IPv4 notation, which blocks all notations.";
+            }
+            else if (covering >= 0)
+            {
+                yield return $"{key} would block nothing, because it lies inside Webhook:Delivery:AllowedNetworks:{covering}, "
+                    + "which takes precedence. Narrow the allowed network, or remove one of the two entries.";
+            }
         }
     }
 

@@ -26,8 +26,7 @@ internal static class DeliverySetup
 
         return services.AddSingleton(CreatePolicy(options, persistence))
             .AddSingleton<INameResolver, SystemNameResolver>()
-            .AddSingleton(s => new EgressPolicy(
-                s.GetRequiredService<DeliveryOptions>().AllowedNetworks, s.GetRequiredService<DeliveryOptions>().AllowHttp))
+            .AddSingleton(s => CreateEgressPolicy(s.GetRequiredService<DeliveryOptions>()))
             .AddSingleton<ISecretDecryptor>(s => s.GetRequiredService<SecretVault>())
             .AddSingleton<IWebhookPoster, WebhookHttpClient>()
             .AddSingleton(s => new DeliveryLimiter(
@@ -38,6 +37,9 @@ internal static class DeliverySetup
                 s.GetRequiredService<IWebhookPoster>(), s.GetRequiredService<DeliveryLimiter>(),
                 s.GetRequiredService<TransformationScheduler>(), s.GetRequiredService<TimeProvider>(), throwIfPaused));
     }
+
+    private static EgressPolicy CreateEgressPolicy(DeliveryOptions options) =>
+        new(options.AllowedNetworks, options.AllowHttp, options.BlockedNetworks);
 
     private static DeliveryPolicy CreatePolicy(DeliveryOptions options, PersistenceOptions persistence) =>
         new(options.Interval, options.Retries, options.OutboxLimit, persistence.Retention, options.AllowHttp)

@@ -115,7 +115,10 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
-            - { name: Webhook__Http__Url, value: "http://0.0.0.0:8080" }
+            - { name: Webhook__Http__Url, value: "http://*:8080" }
+            # If your pods' names have only IPv6 addresses, replace the next setting with these two (see docs/production.md#ipv6):
+            # - { name: Webhook__Remoting__HostName, value: "::" }
+            # - { name: Webhook__Remoting__ResolveToIPv6, value: "true" }
             - { name: Webhook__Remoting__HostName, value: 0.0.0.0 }
             - { name: Webhook__Remoting__Port, value: "4053" }
             # Fully qualified, because senders in other namespaces must use exactly this name.
@@ -127,6 +130,8 @@ spec:
             - { name: Webhook__Remoting__Tls__CertificatePath, value: /etc/webhook/certificates/node.pfx }
             - { name: Webhook__Remoting__Tls__AuthorityPath, value: /etc/webhook/certificates/authority.pem }
             - { name: Webhook__Secrets__CertificatePath, value: /etc/webhook/certificates/secrets.pfx }
+            # If your pods or services have global IP addresses, list their networks, or customers' URLs can reach them:
+            # - { name: Webhook__Delivery__BlockedNetworks__0, value: "YOUR-NETWORK/56" }
             - { name: Webhook__Persistence__Provider, value: PostgreSQL.15 }
             # Keeps delivered events replayable after a long weekend.
             - { name: Webhook__Persistence__Retention, value: 7.00:00:00 }

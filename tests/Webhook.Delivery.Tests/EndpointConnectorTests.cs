@@ -76,6 +76,21 @@ public sealed class EndpointConnectorTests : IDisposable
         Assert.Equal("127.0.0.1", AddressOf(stream));
     }
 
+    [Theory]
+    [InlineData("::1", "127.0.0.1")]
+    [InlineData("127.0.0.1", "::1")]
+    public async Task Dual_stack_host_is_reached_although_one_family_is_silent(string silent, string working)
+    {
+        Linux.Require("IPv6 on loopback");
+        IPAddress[] addresses = [IPAddress.Parse(silent), IPAddress.Parse(working)];
+        await FallSilentAsync(addresses[0]);
+        var listener = Listen(addresses[1]);
+
+        await using var stream = await EndpointConnector.DialAsync(addresses, _port, CancellationToken.None).WaitAsync(Soon);
+
+        using var accepted = await listener.AcceptAsync().WaitAsync(Soon);
+    }
+
     [Fact]
     public async Task Cancellation_stops_connecting()
     {

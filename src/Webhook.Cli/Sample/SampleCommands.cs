@@ -63,6 +63,10 @@ internal static class SampleCommands
         {
             Description = "Host name that nodes use to reach this process, if different from --host-name",
         };
+        var ipv6 = new Option<bool>("--resolve-to-ipv6")
+        {
+            Description = "Resolve host names to IPv6 addresses instead of IPv4 addresses (the option ResolveToIPv6)",
+        };
         var outbox = new Option<string?>("--outbox")
         {
             Description = "SQLite file to use as a transactional outbox, which keeps events until the cluster accepts them",
@@ -71,7 +75,7 @@ internal static class SampleCommands
         count.Require(n => n >= 0, "is negative", "use 0 or more");
         var command = new Command("sender", "Send events at a fixed interval and print each receipt until stopped")
         {
-            contact, subscription, callback, every, count, host, publicHost, outbox,
+            contact, subscription, callback, every, count, host, publicHost, ipv6, outbox,
         };
         command.SetAction(async (parsed, cancellation) =>
         {
@@ -89,6 +93,7 @@ internal static class SampleCommands
                     ContactPoints = parsed.GetRequiredValue(contact),
                     HostName = parsed.GetRequiredValue(host),
                     PublicHostName = parsed.GetValue(publicHost),
+                    ResolveToIPv6 = parsed.GetValue(ipv6),
                 },
                 parsed.GetValue(outbox), id, parsed.GetValue(every), parsed.GetValue(count), cancellation);
         });

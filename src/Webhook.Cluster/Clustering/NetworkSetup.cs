@@ -42,6 +42,11 @@ public static class NetworkSetup
                 .AddHocon(TlsTransport.Hocon, HoconAddMode.Prepend);
         }
 
+        if (remoting.ResolveToIPv6)
+        {
+            builder.AddHocon("akka.remote.dot-netty.tcp.dns-use-ipv6 = true", HoconAddMode.Prepend);
+        }
+
         return builder
             .AddHocon(Hocon, HoconAddMode.Prepend)
             .AddHocon(PeerFailure.Timeouts(options.StableAfter + PeerFailure.ResolverDelay), HoconAddMode.Prepend)

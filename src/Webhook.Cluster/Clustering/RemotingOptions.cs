@@ -21,6 +21,12 @@ public sealed class RemotingOptions
     /// </summary>
     public string? PublicNetwork { get; set; }
 
+    /// <summary>
+    /// Whether the names of nodes and senders resolve to IPv6 addresses instead of IPv4 addresses. Remoting uses only one of the
+    /// two families. <see cref="HostName"/> does not decide, because <c>::</c> also listens on IPv4.
+    /// </summary>
+    public bool ResolveToIPv6 { get; set; }
+
     /// <summary>Whether <see cref="PublicHostName"/> was taken from a network interface instead of the settings.</summary>
     internal bool IsAddressDetected { get; set; }
 

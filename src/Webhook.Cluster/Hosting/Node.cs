@@ -88,6 +88,7 @@ public static partial class Node
     {
         var builder = SettingsFiles.CreateBuilder(args);
         var (options, warnings) = ReadOptions(args, builder.Configuration, argumentsOnly, adjust);
+        Addresses.RequireListenFamily(options.Remoting);
         if (isOwnProcess)
         {
             SettingsInventory.Record(builder.Configuration, options.Http.Url);

@@ -27,13 +27,20 @@ public sealed class LessonEventSenderOptions
     /// </summary>
     public string? PublicHostName { get; set; }
 
+    /// <summary>
+    /// Whether host names in <see cref="ContactPoints"/> and <see cref="HostName"/> resolve to IPv6 addresses instead of IPv4
+    /// addresses. Remoting uses only one of the two families. IP addresses of both families work either way.
+    /// </summary>
+    public bool ResolveToIPv6 { get; set; }
+
     /// <summary>The TLS settings. Leave null if the cluster's remoting does not use TLS.</summary>
     public SenderTlsOptions? Tls { get; set; }
 
     /// <summary>
     /// The base URL of the nodes' HTTP API, such as <c>https://webhooks.example.com</c>. If set, events are sent over HTTPS,
     /// which needs no open port, and <see cref="ContactPoints"/>, <see cref="HostName"/>, <see cref="Port"/>,
-    /// <see cref="PublicHostName"/> and <see cref="Tls"/> are ignored. The nodes need version 0.7.0 or later.
+    /// <see cref="PublicHostName"/>, <see cref="ResolveToIPv6"/> and <see cref="Tls"/> are ignored. The nodes need version 0.7.0
+    /// or later.
     /// </summary>
     public string? Url { get; set; }
 

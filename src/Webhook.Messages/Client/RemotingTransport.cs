@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Remote;
@@ -14,7 +12,6 @@ namespace Webhook.Messages;
 internal sealed class RemotingTransport : ISenderTransport
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     private readonly LessonEventSenderOptions _options;
     private readonly HashSet<ActorPath> _contacts;
@@ -45,8 +42,7 @@ internal sealed class RemotingTransport : ISenderTransport
     {
         // One receipt proves that the host names and the TLS settings are right.
         var wasConnected = _receipts.HasEverReceived;
-        var reasons = await Task.WhenAll(_options.ContactPoints.Select(point => DiagnoseAsync(point, wasConnected, cancellation)))
-            .ConfigureAwait(false);
+        var reasons = await RemotingDiagnosis.RunAsync(_options, wasConnected, cancellation).ConfigureAwait(false);
         return string.Join(' ', wasConnected ? reasons.Prepend(ConnectionMonitor.FailoverAdvice) : reasons);
     }
 
@@ -139,37 +135,6 @@ internal sealed class RemotingTransport : ISenderTransport
         }
 
         return null;
-    }
-
-    /// <summary>Opens a TCP connection to <paramref name="contactPoint"/> to diagnose why no receipts arrive.</summary>
-    private async Task<string> DiagnoseAsync(string contactPoint, bool wasConnected, CancellationToken cancellation)
-    {
-        var address = contactPoint.Split('@')[^1].TrimEnd('/');
-        var colon = address.LastIndexOf(':');
-        try
-        {
-            using var client = new TcpClient();
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            timeout.CancelAfter(ConnectTimeout);
-            await client
-                .ConnectAsync(
-                    address[..colon].Trim('[', ']'), int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture),
-                    timeout.Token)
-                .ConfigureAwait(false);
-            return wasConnected
-                ? $"{address} accepts connections."
-                : $"{address} is reachable but is not responding. Check that the contact point exactly matches the node's "
-                    + "Webhook:Remoting:PublicHostName (or HostName) and Port, that TLS is enabled on both sides or neither, "
-                    + $"and that nodes can reach this process at {_options.PublicHostName ?? _options.HostName}.";
-        }
-        catch (SocketException e)
-        {
-            return $"{address} is unreachable: {e.Message}.";
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return $"{address} is unreachable: the connection timed out after {ConnectTimeout.TotalSeconds} s.";
-        }
     }
 
     private sealed class QuarantineListener(TaskCompletionSource<Address> quarantine) : UntypedActor

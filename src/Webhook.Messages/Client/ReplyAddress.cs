@@ -28,6 +28,12 @@ internal static class ReplyAddress
                 + "at which nodes can reach this machine.";
         }
 
+        if (RemotingNames.ListensOnWrongFamily(options.HostName, options.PublicHostName, options.ResolveToIPv6))
+        {
+            return $"HostName is {options.HostName}, an IPv4 address, but ResolveToIPv6 is set, so nodes would send receipts to "
+                + $"the IPv6 address of {advertised}. Set HostName to \"::\", which listens on both families.";
+        }
+
         return LoopbackHost.Is(advertised) && !IsThisMachine(nodeHost, lookUp)
             ? $"{name} is {advertised}, a loopback address that the node at {nodeHost} cannot send receipts to. Use an address "
                 + "at which nodes can reach this machine."

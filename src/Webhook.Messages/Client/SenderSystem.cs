@@ -37,7 +37,14 @@ internal static class SenderSystem
 
             return system;
         }
-        catch (Exception e) when (FindSocketException(e) is { } error)
+        catch (Exception e) when (FindCause<KeyNotFoundException>(e) is not null)
+        {
+            // Remoting throws this if the name has no address of its family.
+            var problem = RemotingNames.DescribeMissingFamily(
+                options.HostName, options.ResolveToIPv6, nameof(options.ResolveToIPv6));
+            throw new ArgumentException($"HostName {problem}", nameof(options));
+        }
+        catch (Exception e) when (FindCause<SocketException>(e) is { } error)
         {
             var (option, remedy) = error.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied
                 ? ($"Port is {options.Port}", "Use a free port, or 0 to pick one automatically")
@@ -83,8 +90,9 @@ internal static class SenderSystem
         }
     }
 
-    private static SocketException? FindSocketException(Exception? failure) =>
-        failure is null ? null : failure as SocketException ?? FindSocketException(failure.InnerException);
+    private static T? FindCause<T>(Exception? failure)
+        where T : Exception =>
+        failure is null ? null : failure as T ?? FindCause<T>(failure.InnerException);
 
     private static Config CreateConfig(LessonEventSenderOptions options) =>
         ConfigurationFactory.ParseString($$"""
@@ -101,6 +109,7 @@ internal static class SenderSystem
                 port = {{options.Port}}
                 enable-ssl = {{(options.Tls is null ? "false" : "true")}}
                 public-hostname = "{{options.PublicHostName ?? options.HostName}}"
+                dns-use-ipv6 = {{(options.ResolveToIPv6 ? "true" : "false")}}
                 # Otherwise a second process can bind the same port, and nodes quarantine the first one.
                 tcp-reuse-addr = off
                 # A 64 KiB payload with an escaped envelope can exceed the default frame size, and would be dropped.

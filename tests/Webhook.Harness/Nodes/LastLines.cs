@@ -1,12 +1,13 @@
 namespace Webhook.Harness.Nodes;
 
 /// <summary>The last lines that a process printed, for whoever must say why it failed.</summary>
-internal sealed class LastLines
+public sealed class LastLines
 {
     private const int AtMost = 40;
 
     private readonly Queue<string> _lines = new();
 
+    /// <summary>Adds a line; null, which ends a process's output, is ignored.</summary>
     public void Add(string? line)
     {
         if (line is null)
@@ -24,6 +25,7 @@ internal sealed class LastLines
         }
     }
 
+    /// <inheritdoc />
     public override string ToString()
     {
         lock (_lines)

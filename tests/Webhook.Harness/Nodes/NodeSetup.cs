@@ -50,10 +50,10 @@ public sealed record NodeSetup
     public string LogLevel { get; init; } = "Information";
 
     /// <summary><c>host:port</c> of remoting.</summary>
-    public string ContactPoint => $"{Address}:{RemotingPort}";
+    public string ContactPoint => new IPEndPoint(Address, RemotingPort).ToString();
 
     /// <summary>Base of the HTTP interface.</summary>
-    public Uri Url => new($"http://{Address}:{HttpPort}");
+    public Uri Url => new($"http://{new IPEndPoint(Address, HttpPort)}");
 
     /// <summary>A client of the HTTP interface, with the operator's key.</summary>
     public HttpClient Connect()

@@ -10,13 +10,11 @@ namespace Webhook.Tests.Packaging;
 
 public sealed class KubernetesTests : IDisposable
 {
-    private const string Namespace = "lessons";
-
-    private static readonly List<object> Objects = Load("webhook.yaml");
+    private static readonly List<object> Objects = Manifest.Load("webhook.yaml");
     private static readonly V1StatefulSet Nodes = Assert.Single(Objects.OfType<V1StatefulSet>());
     private static readonly V1PodSpec Pod = Nodes.Spec.Template.Spec;
     private static readonly V1Container Node = Assert.Single(Pod.Containers);
-    private static readonly V1Secret Secret = Assert.IsType<V1Secret>(Assert.Single(Load("secret.yaml")));
+    private static readonly V1Secret Secret = Assert.IsType<V1Secret>(Assert.Single(Manifest.Load("secret.yaml")));
 
     private readonly TempFolder _folder = new();
 
@@ -28,13 +26,14 @@ public sealed class KubernetesTests : IDisposable
     {
         for (var ordinal = 0; ordinal < Nodes.Spec.Replicas; ordinal++)
         {
-            var options = NodeEnvironment.OptionsOf(EnvironmentOf($"{Nodes.Metadata.Name}-{ordinal}"));
-            Assert.Equal($"webhook-{ordinal}.{Nodes.Spec.ServiceName}.{Namespace}.svc.cluster.local", options.Remoting.PublicHostName);
+            var options = NodeEnvironment.OptionsOf(Manifest.EnvironmentOf($"{Nodes.Metadata.Name}-{ordinal}", _folder.Path));
+            Assert.Equal($"webhook-{ordinal}.{Nodes.Spec.ServiceName}.{Manifest.Namespace}.svc.cluster.local", options.Remoting.PublicHostName);
             Assert.Equal(Nodes.Spec.Replicas, options.Cluster.SeedNodes.Length);
             Assert.Equal(
                 $"akka.ssl.tcp://{NetworkSetup.SystemName}@{options.Remoting.PublicHostName}:{options.Remoting.Port}", options.Cluster.SeedNodes[ordinal]);
             Assert.Equal(PortOf("remoting"), options.Remoting.Port);
-            Assert.Equal(PortOf("http"), new Uri(options.Http.Url).Port);
+            // The kubelet probes the pod's address, which can be of either family.
+            Assert.Equal($"http://*:{PortOf("http")}", options.Http.Url);
             Assert.True(options.Remoting.Tls.IsOn && options.Secrets.IsProtected);
             Assert.Equal([ApiRole.Operator, ApiRole.Sender, ApiRole.Reader], options.ApiKeys.Select(key => key.Role!.Value));
         }
@@ -71,7 +70,7 @@ public sealed class KubernetesTests : IDisposable
     [Fact]
     public void Ingress_routes_to_the_nodes_with_sticky_sessions()
     {
-        var ingress = Assert.IsType<V1Ingress>(Assert.Single(Load("ingress.yaml")));
+        var ingress = Assert.IsType<V1Ingress>(Assert.Single(Manifest.Load("ingress.yaml")));
         var target = Assert.Single(Assert.Single(ingress.Spec.Rules).Http.Paths).Backend.Service;
         var service = Objects.OfType<V1Service>().Single(s => s.Metadata.Name == target.Name);
         Assert.Contains(target.Port.Name, service.Spec.Ports.Select(p => p.Name));
@@ -144,7 +143,7 @@ public sealed class KubernetesTests : IDisposable
     [InlineData("recover")]
     public void Database_job_runs_the_image_of_the_nodes_with_valid_settings_and_gets_no_traffic(string command)
     {
-        var job = Assert.IsType<V1Job>(Assert.Single(Load($"{command}.yaml"))).Spec;
+        var job = Assert.IsType<V1Job>(Assert.Single(Manifest.Load($"{command}.yaml"))).Spec;
         var (pod, container) = (job.Template.Spec, Assert.Single(job.Template.Spec.Containers));
         Assert.Equal(Node.Image, container.Image);
         Assert.Equal(["database", command], container.Args.Take(2));
@@ -165,41 +164,10 @@ public sealed class KubernetesTests : IDisposable
         var files = secret.SecretName == Secret.Metadata.Name
             ? secret.Items?.Select(item => item.Path) ?? Secret.StringData.Keys
             : ["Webhook__Persistence__ConnectionString"];
-        var settings = EnvironmentOf("job");
+        var settings = Manifest.EnvironmentOf("job", _folder.Path);
         var options = NodeEnvironment.OptionsOf(container.Env.Select(e => e.Name).Concat(files).ToDictionary(name => name, name => settings[name]));
         Assert.Equal(command != "migrate", options.Secrets.IsProtected);
     }
 
-    private static List<object> Load(string file) =>
-        KubernetesYaml.LoadAllFromString(Repository.Read("docker", "kubernetes", file), strict: true);
-
     private static int PortOf(string name) => Node.Ports.Single(p => p.Name == name).ContainerPort;
-
-    /// <summary>A pod's settings: its environment variables, expanded as Kubernetes would, and the secret's files.</summary>
-    private Dictionary<string, string> EnvironmentOf(string pod)
-    {
-        using var authority = ShortKeys.Open(_folder.Path);
-        var given = Secret.StringData.Keys.ToDictionary(
-            key => key,
-            key => key.EndsWith("String", StringComparison.Ordinal) ? "Host=db;Database=webhook" : new string(key[^10], 64));
-        foreach (var variable in Node.Env)
-        {
-            given[variable.Name] = variable.ValueFrom switch
-            {
-                { FieldRef.FieldPath: "metadata.name" } => pod,
-                { FieldRef.FieldPath: "metadata.namespace" } => Namespace,
-                _ => given.Aggregate(variable.Value, (value, known) => value.Replace($"$({known.Key})", known.Value, StringComparison.Ordinal)),
-            };
-            if (given[variable.Name].StartsWith("/etc/webhook/", StringComparison.Ordinal))
-            {
-                var file = Path.GetFileNameWithoutExtension(given[variable.Name]);
-                given[variable.Name] = variable.Name == "Webhook__SettingsPath" ? _folder.Path
-                    : file == CertificateAuthority.Name ? authority.CertificatePath : authority.Issue(file);
-            }
-        }
-
-        Assert.All(given.Values, value => Assert.DoesNotContain("$(", value, StringComparison.Ordinal));
-        Assert.All(given.Keys.Where(k => !k.StartsWith("POD_", StringComparison.Ordinal)), k => Assert.StartsWith("Webhook__", k, StringComparison.Ordinal));
-        return given.Where(e => e.Key.StartsWith("Webhook__", StringComparison.Ordinal)).ToDictionary();
-    }
 }

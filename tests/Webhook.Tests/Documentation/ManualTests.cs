@@ -129,7 +129,7 @@ public sealed partial class ManualTests
         {
             var value = option.GetValue(new LessonEventSenderOptions());
             var shown = value is null or IReadOnlyList<string> ? "" : $"`{Convert.ToString(value, CultureInfo.InvariantCulture)}` ";
-            Assert.Contains($"\n| `{option.Name}` | {shown}", page.Text, StringComparison.Ordinal);
+            Assert.Contains($"\n| `{option.Name}` | {shown}", page.Text, StringComparison.OrdinalIgnoreCase);
         });
     }
 

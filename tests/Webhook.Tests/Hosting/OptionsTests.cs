@@ -139,6 +139,10 @@ public sealed class OptionsTests
     [InlineData("Delivery:AllowedNetworks:0", "0x0a.0.0.0/8")]
     [InlineData("Delivery:AllowedNetworks:0", "10.0.0.0/33")]
     [InlineData("Delivery:AllowedNetworks:0", "[fd00::]/8")]
+    [InlineData("Delivery:BlockedNetworks:0", "2001:db8::/129")]
+    [InlineData("Delivery:BlockedNetworks:0", "YOUR-NETWORK/56")]
+    [InlineData("Delivery:BlockedNetworks:0", "::ffff:203.0.113.0/120")]
+    [InlineData("Delivery:BlockedNetworks:0", "64:ff9b::203.0.113.0/120")]
     [InlineData("Delivery:SourceAddresses:0", "example.com")]
     [InlineData("Http:TrustedProxies:0", "10.1/16")]
     [InlineData("Http:TrustedProxies:0", "proxy.example.com")]
@@ -220,6 +224,37 @@ public sealed class OptionsTests
     [InlineData("Delivery:AllowedNetworks:0", "fd00::5")]
     [InlineData("Delivery:AllowedNetworks:0", "FD00:0::5")]
     public void Single_IP_address_is_accepted_as_a_network(string key, string address) => Valid((key, address));
+
+    [Theory]
+    [InlineData("2001:db8::/32", "2001:db8:1::/48")]
+    [InlineData("2001:db8::/32", "2001:DB8::/32")]
+    [InlineData("0.0.0.0/0", "203.0.113.7")]
+    public void Blocked_network_inside_an_allowed_one_is_an_error(string allowed, string blocked)
+    {
+        var faults = Faults(("Delivery:AllowedNetworks:0", allowed), ("Delivery:BlockedNetworks:0", blocked));
+
+        Assert.Matches("^Webhook:Delivery:BlockedNetworks:0 .*nothing.*AllowedNetworks:0", Assert.Single(faults));
+    }
+
+    [Theory]
+    [InlineData("2001:db8::/48", "2001:db8::/32")]
+    [InlineData("::/0", "203.0.113.0/24")]
+    [InlineData("0.0.0.0/0", "::/0")]
+    public void Blocked_network_may_contain_or_miss_an_allowed_one(string allowed, string blocked) =>
+        Valid(("Delivery:AllowedNetworks:0", allowed), ("Delivery:BlockedNetworks:0", blocked));
+
+    [Fact]
+    public void Names_resolve_to_IPv4_by_default_even_on_an_IPv6_listener() =>
+        Assert.False(Valid(("Remoting:HostName", "::"), ("Remoting:PublicHostName", "node-1")).Remoting.ResolveToIPv6);
+
+    [Fact]
+    public void IPv6_name_on_an_IPv4_listener_is_an_error()
+    {
+        var faults = Faults(
+            ("Remoting:HostName", "0.0.0.0"), ("Remoting:PublicHostName", "node-1"), ("Remoting:ResolveToIPv6", "true"));
+
+        Assert.Matches("^Webhook:Remoting:HostName .*\"::\"", Assert.Single(faults));
+    }
 
     [Theory]
     [InlineData("yes", true)]

@@ -5,8 +5,8 @@ namespace Webhook.Cluster.Clustering;
 
 /// <summary>Carries out the decisions of <see cref="JoinRules"/> until the node is a member.</summary>
 internal sealed partial class JoinLoop(
-    ClusterOptions options, RemotingOptions remoting, JoinObserver observer, JoinStatus status, MemberTable members,
-    Database database, MembershipCalls calls, DatabaseEpoch epoch, TimeProvider clock, ILogger<JoinLoop> log)
+    ClusterOptions options, RemotingOptions remoting, JoinObserver observer, RollCall rollCall, JoinStatus status,
+    MemberTable members, Database database, MembershipCalls calls, DatabaseEpoch epoch, TimeProvider clock, ILogger<JoinLoop> log)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
@@ -98,6 +98,7 @@ internal sealed partial class JoinLoop(
             obstacle = await AskWhyUnprovenAsync(system, $"{seen.UnprovenSeed?.Address}");
         }
 
+        status.MissingFamily = rollCall.DescribeMissingFamily(seen.Self, decision.Nodes);
         status.Report(obstacle, decision.Nodes, $"{seen.Self}", options.SeedNodes, seen.Others ?? []);
     }
 

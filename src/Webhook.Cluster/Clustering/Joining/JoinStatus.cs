@@ -72,6 +72,9 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
 
     internal IReadOnlyList<string> MembersWithoutDatabase { get; set; } = [];
 
+    /// <inheritdoc cref="RollCall.DescribeMissingFamily"/>
+    internal string? MissingFamily { get; set; }
+
     /// <summary>The problem and its fix. The health check needs no API key, so this names only nodes that need action.</summary>
     public string Reason => Blocker ?? Describe(_finding);
 
@@ -97,6 +100,8 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
         JoinObstacle.RowLocked =>
             "This node's row in webhook_members is locked, probably by an open transaction of its previous process. The node "
                 + "will join when the lock is released. If this persists, end that session on the database server.",
+        JoinObstacle.MembersNotReplying or JoinObstacle.PortClosed when MissingFamily is { } problem =>
+            $"{problem} See \"IPv6\" in docs/production.md.",
         JoinObstacle.MembersNotReplying =>
             $"These members are running, but are not replying to this node: {finding.Names}. Check that the firewall allows "
                 + $"TCP port {finding.Ports} between all nodes in both directions, that each name resolves to the right "

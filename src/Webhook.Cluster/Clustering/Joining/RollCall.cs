@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Clustering;
 
@@ -8,7 +9,7 @@ namespace Webhook.Cluster.Clustering;
 /// Requests outlive an iteration of the join loop, so a slow member counts and a silent member does not hold up the loop. They
 /// are repeated without waiting for a timeout, because remoting drops messages for a while after a failed connection.
 /// </remarks>
-internal sealed partial class RollCall(TimeProvider clock, ILogger<RollCall> log)
+internal sealed partial class RollCall(RemotingOptions remoting, TimeProvider clock, ILogger<RollCall> log)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
@@ -21,6 +22,8 @@ internal sealed partial class RollCall(TimeProvider clock, ILogger<RollCall> log
     private readonly ConcurrentDictionary<Address, (NodeReport Report, long At)> _replies = new();
     private readonly ConcurrentDictionary<Address, long> _connectedAt = new();
     private readonly ConcurrentDictionary<(Address Member, string Error), bool> _logged = new();
+    private readonly ConcurrentDictionary<Address, bool> _lacksFamily = new();
+    private readonly ConcurrentDictionary<Address, string?> _portErrors = new();
 
     /// <summary>The addresses of the members that have recently connected to this node.</summary>
     public List<string> GetConnected() => [.. _connectedAt.Where(check => IsValid(check.Value)).Select(check => $"{check.Key}")];
@@ -30,14 +33,44 @@ internal sealed partial class RollCall(TimeProvider clock, ILogger<RollCall> log
         _replies.Where(reply => IsValid(reply.Value.At)).ToDictionary(reply => $"{reply.Key}", reply => reply.Value.Report);
 
     /// <summary>Asks the members, and waits briefly for their replies.</summary>
-    public Task CallAsync(Akka.Cluster.Cluster cluster, IEnumerable<Address> members, CancellationToken stopping) => Task.WhenAny(
-        Task.WhenAll(members.Where(IsDue).Select(member => AskAsync(cluster, member, stopping))),
-        cluster.PauseAsync(MaxWait, clock, stopping));
+    public Task CallAsync(Akka.Cluster.Cluster cluster, IEnumerable<Address> members, CancellationToken stopping)
+    {
+        var calls = members.Where(IsDue)
+            .Select(member => Task.WhenAll(AskAsync(cluster, member, stopping), LookUpAsync(member, stopping)));
+        return Task.WhenAny(Task.WhenAll(calls), cluster.PauseAsync(MaxWait, clock, stopping));
+    }
+
+    /// <summary>
+    /// Says which name lacks an address family, if that keeps this node and one of <paramref name="members"/> apart; else null.
+    /// </summary>
+    public string? DescribeMissingFamily(Address self, IEnumerable<Address> members)
+    {
+        foreach (var member in members)
+        {
+            if (_lacksFamily.GetValueOrDefault(member))
+            {
+                return "This node cannot connect to a member. "
+                    + RemotingNames.DescribeMissingFamily(member.Host!, remoting.ResolveToIPv6, RemotingNames.NodeSetting);
+            }
+
+            if (_portErrors.GetValueOrDefault(member) is (PortCheck.NoIPv4Address or PortCheck.NoIPv6Address) and var error)
+            {
+                return $"The member {member.Host}:{member.Port} cannot connect to this node. "
+                    + RemotingNames.DescribeMissingFamily(
+                        self.Host!, error == PortCheck.NoIPv6Address, $"that member's {RemotingNames.NodeSetting}");
+            }
+        }
+
+        return null;
+    }
 
     private bool IsValid(long receivedAt) => clock.GetElapsedTime(receivedAt) < Validity;
 
     private bool IsDue(Address member) =>
         !_replies.TryGetValue(member, out var reply) || clock.GetElapsedTime(reply.At) >= RefreshInterval;
+
+    private async Task LookUpAsync(Address member, CancellationToken stopping) =>
+        _lacksFamily[member] = await RemotingNames.LacksFamilyAsync(member.Host!, remoting.ResolveToIPv6, stopping);
 
     private async Task AskAsync(Akka.Cluster.Cluster cluster, Address member, CancellationToken stopping)
     {
@@ -52,6 +85,7 @@ internal sealed partial class RollCall(TimeProvider clock, ILogger<RollCall> log
             }
 
             var check = await reporter.Ask<PortChecked>(new CheckPort(), ReplyTimeout, stopping);
+            _portErrors[member] = check.Error;
             if (check.Error is null)
             {
                 _connectedAt[member] = clock.GetTimestamp();

@@ -10,11 +10,11 @@ public sealed class NodeReporter : ReceiveActor
     /// <summary>The actor's name under <c>/user</c> on every node.</summary>
     public const string Name = "node-reporter";
 
-    public NodeReporter(Func<NodeReport> report)
+    public NodeReporter(Func<NodeReport> report, bool resolveToIPv6)
     {
         var cluster = Akka.Cluster.Cluster.Get(Context.System);
         Receive<GetNodeReport>(_ => Sender.Tell(report() with { LeavingMembers = [.. cluster.GetLeavingMembers()] }));
-        Receive<CheckPort>(_ => PortCheck.RunAsync(Sender.Path.Address).PipeTo(Sender));
+        Receive<CheckPort>(_ => PortCheck.RunAsync(Sender.Path.Address, resolveToIPv6).PipeTo(Sender));
     }
 }
 

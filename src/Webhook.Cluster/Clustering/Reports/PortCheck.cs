@@ -1,6 +1,6 @@
-using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Clustering;
 
@@ -8,7 +8,10 @@ namespace Webhook.Cluster.Clustering;
 public sealed record CheckPort : INodeReportMessage;
 
 /// <summary>The reply to <see cref="CheckPort"/>.</summary>
-/// <param name="Error">The name of the socket error; null if the member connected.</param>
+/// <param name="Error">
+/// The name of the socket error, <see cref="PortCheck.NoIPv4Address"/> or <see cref="PortCheck.NoIPv6Address"/>; null if the
+/// member connected.
+/// </param>
 public sealed record PortChecked(string? Error) : INodeReportMessage;
 
 /// <summary>
@@ -17,17 +20,25 @@ public sealed record PortChecked(string? Error) : INodeReportMessage;
 /// </summary>
 internal static class PortCheck
 {
+    public const string NoIPv4Address = "NoIPv4Address";
+    public const string NoIPv6Address = "NoIPv6Address";
+
     /// <summary>Remoting's <c>connection-timeout</c>.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    public static async Task<PortChecked> RunAsync(Address node)
+    public static async Task<PortChecked> RunAsync(Address node, bool resolveToIPv6)
     {
         using var timeout = new CancellationTokenSource(Timeout);
         try
         {
-            if (node is not { Host: { } host, Port: { } port } || await ResolveAsync(host, timeout.Token) is not { } address)
+            if (node is not { Host: { } host, Port: { } port })
             {
                 return new PortChecked(nameof(SocketError.HostNotFound));
+            }
+
+            if (await RemotingNames.ResolveAsync(host, resolveToIPv6, timeout.Token) is not { } address)
+            {
+                return new PortChecked(resolveToIPv6 ? NoIPv6Address : NoIPv4Address);
             }
 
             using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
@@ -42,26 +53,5 @@ internal static class PortCheck
         {
             return new PortChecked(nameof(SocketError.TimedOut));
         }
-    }
-
-    /// <summary>
-    /// The only one of a name's addresses that remoting tries: the first IPv4 address, preferring those that are not link-local.
-    /// </summary>
-    internal static IPAddress? ChooseAddress(IEnumerable<IPAddress> addresses)
-    {
-        var candidates = addresses.Where(address => address.AddressFamily == AddressFamily.InterNetwork).ToList();
-        return candidates.Find(address => address.GetAddressBytes() is not [169, 254, ..]) ?? candidates.FirstOrDefault();
-    }
-
-    private static async Task<IPAddress?> ResolveAsync(string host, CancellationToken cancellation)
-    {
-        if (IPAddress.TryParse(host, out var address))
-        {
-            return address;
-        }
-
-        // Use the same lookup as remoting, so that the addresses come in the same order.
-        var entry = await Dns.GetHostEntryAsync(host, cancellation);
-        return ChooseAddress(entry.AddressList);
     }
 }

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Webhook.Cli;
 using Webhook.Cluster.Clustering;
 using Webhook.Delivery;
 using Webhook.Messages;
@@ -30,6 +31,24 @@ internal static class Addresses
         {
             yield return "Webhook:Remoting:PublicHostName is missing, but HostName binds to all interfaces. Set it to the "
                 + "address that other nodes and senders connect to.";
+        }
+
+        if (RemotingNames.ListensOnWrongFamily(options.HostName, options.PublicHostName, options.ResolveToIPv6))
+        {
+            yield return "Webhook:Remoting:HostName is an IPv4 address, but with ResolveToIPv6, other nodes connect to the IPv6 "
+                + "address of PublicHostName. Set HostName to \"::\", which listens on both families.";
+        }
+    }
+
+    /// <summary>Looks up the name to listen on. Remoting's own error would be a series of stack traces.</summary>
+    /// <exception cref="InvalidSettingsException">The name has no address of the family that remoting uses.</exception>
+    public static void RequireListenFamily(RemotingOptions options)
+    {
+        var lookup = RemotingNames.LacksFamilyAsync(options.HostName, options.ResolveToIPv6, CancellationToken.None);
+        if (lookup.GetAwaiter().GetResult())
+        {
+            var problem = RemotingNames.DescribeMissingFamily(options.HostName, options.ResolveToIPv6, RemotingNames.NodeSetting);
+            throw new InvalidSettingsException($"Webhook:Remoting:HostName {problem}");
         }
     }
 

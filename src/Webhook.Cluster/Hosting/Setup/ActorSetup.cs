@@ -48,7 +48,8 @@ internal static class ActorSetup
                     services.GetRequiredService<NodeShutdown>().Follow(system, () => CloseGateway(system, gateway), region);
                     ExitAnnouncement.AwaitDuringShutdown(system);
                     var state = services.GetRequiredService<NodeState>();
-                    system.ActorOf(Props.Create(() => new NodeReporter(state.Report)), NodeReporter.Name);
+                    var resolveToIPv6 = services.GetRequiredService<RemotingOptions>().ResolveToIPv6;
+                    system.ActorOf(Props.Create(() => new NodeReporter(state.Report, resolveToIPv6)), NodeReporter.Name);
                     var rejections = services.GetRequiredService<RejectionWriter>();
                     system.ActorOf(Props.Create(() => new RejectionFlushActor(rejections)), RejectionFlush.ActorName);
                     var persistence = Akka.Persistence.Persistence.Instance.Apply(system);

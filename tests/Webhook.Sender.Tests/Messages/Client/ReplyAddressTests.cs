@@ -47,6 +47,17 @@ public sealed class ReplyAddressTests
         Assert.StartsWith(fault, refused.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void IPv6_name_on_an_IPv4_listener_is_rejected()
+    {
+        var options = Options("0.0.0.0", "lessons-1");
+        options.ResolveToIPv6 = true;
+
+        var refused = Assert.Throws<ArgumentException>(() => SenderSystem.Receptionists(options).ToList());
+
+        Assert.Matches("^HostName is 0.0.0.0.*\"::\"", refused.Message);
+    }
+
     private static string? Validate(string hostName, string? publicHostName, string node) =>
         ReplyAddress.Validate(node, Options(hostName, publicHostName), name => name switch
         {

@@ -278,12 +278,12 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         var heartbeats = new HeartbeatLoop(
             _table, _tracker, evidence, watchdog, downing, _database, calls, losses, epoch, _clock,
             _logging.CreateLogger<HeartbeatLoop>());
-        var rollCall = new RollCall(_clock, _logging.CreateLogger<RollCall>());
+        var rollCall = new RollCall(options.Remoting, _clock, _logging.CreateLogger<RollCall>());
         var observer = new JoinObserver(
             _table, _database, calls, rollCall, CheckDatabaseAsync, _clock, _logging.CreateLogger<JoinObserver>());
         var loop = new JoinLoop(
-            options.Cluster, options.Remoting, observer, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), _table,
-            _database, calls, epoch, _clock, _logging.CreateLogger<JoinLoop>());
+            options.Cluster, options.Remoting, observer, rollCall, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()),
+            _table, _database, calls, epoch, _clock, _logging.CreateLogger<JoinLoop>());
         var services = new ServiceCollection().AddSingleton(_system).BuildServiceProvider();
         _join = new ClusterJoinService(options.Remoting, services, loop, heartbeats, _table, calls);
         return _join.StartAsync(CancellationToken.None);

@@ -28,6 +28,7 @@ public static partial class Node
             await using var node = Create(args, services => services.AddSingleton(console), isOwnProcess: true, argumentsOnly);
             console.OnRecovered(lines => LogDropped(node.Logger, lines));
             LogVersions(node.Logger);
+            AssemblyPreload.Run();
             // Shut down gracefully when the terminal closes. Under nohup, SIGHUP is ignored and the runtime keeps it ignored.
             using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
             {

@@ -117,6 +117,11 @@ internal sealed class EndpointConnector(
         {
             // A dual-mode socket, since an IPv4 address may be written in IPv6 notation.
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            if (FileHandleReserve.Contains(socket))
+            {
+                throw new SocketException((int)SocketError.TooManyOpenSockets);
+            }
+
             // Firewalls silently drop connections that are idle for a few minutes between POSTs.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);

@@ -83,9 +83,10 @@ public static partial class Node
     /// </param>
     /// <param name="argumentsOnly">Whether to ignore settings files and environment variables.</param>
     /// <param name="adjust">Overrides options before they are validated.</param>
+    /// <param name="throwIfPaused">Replaces the process's pause guard.</param>
     internal static WebApplication Create(
         string[] args, Action<IServiceCollection> replace, bool isOwnProcess = false, bool argumentsOnly = false,
-        Action<WebhookOptions>? adjust = null)
+        Action<WebhookOptions>? adjust = null, Action? throwIfPaused = null)
     {
         var builder = SettingsFiles.CreateBuilder(args);
         var (options, warnings) = ReadOptions(args, builder.Configuration, argumentsOnly, adjust);
@@ -96,7 +97,7 @@ public static partial class Node
         }
 
         var file = DatabaseFile.Inspect(options.Persistence);
-        var throwIfPaused = StartPauseGuard(options.Cluster, isOwnProcess);
+        throwIfPaused ??= StartPauseGuard(options.Cluster, isOwnProcess);
         var database = DatabaseSetup.Open(options.Persistence, throwIfPaused);
         builder.AddWebhookLogging();
         builder.FindWebhookAssets();

@@ -37,6 +37,8 @@ public sealed class RecordTable
             : throw new SerializationException(
                 $"Unknown manifest ({manifest.Length} characters). A newer version may have written the record.");
 
+    internal bool HasFormatFor(Type type) => _byType.ContainsKey(type);
+
     private RecordFormat FormatOf(object value)
     {
         // Hot path: this runs several times per event, so it must not allocate.

@@ -48,7 +48,7 @@ internal sealed partial class OpenIdProvider : IDisposable
         return provider;
     }
 
-    /// <summary>What the provider says of a token that an endpoint got, as that would ask.</summary>
+    /// <summary>Calls the token introspection endpoint, as a customer's endpoint would.</summary>
     /// <param name="authorization">The whole header value.</param>
     public async Task<JsonElement> IntrospectAsync(string authorization)
     {

@@ -140,7 +140,7 @@ public sealed class PostgresServer : IReplicatedServer
         await ToolRun.OfAsync(Path.Combine(_binaries, "pg_restore"), "--exit-on-error", $"--dbname={Uri(Name)}", file);
     }
 
-    /// <summary>From now on the database can only be read, or can be written again; sessions under way end, so that it holds for all.</summary>
+    /// <summary>Makes the database read-only or writable, and ends open sessions so that the change applies to all.</summary>
     public async Task SetReadOnlyAsync(bool readOnly)
     {
         await using var connection = await OpenAdministrationAsync();

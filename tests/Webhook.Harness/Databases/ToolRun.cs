@@ -2,11 +2,11 @@ using System.Diagnostics;
 
 namespace Webhook.Harness.Databases;
 
-/// <summary>Runs a command line tool to its end.</summary>
+/// <summary>Runs a command line tool, and waits for it to exit.</summary>
 public static class ToolRun
 {
-    /// <summary>Runs <paramref name="words"/> and gives what it printed.</summary>
-    /// <exception cref="InvalidOperationException">It ended with another exit code than 0; the message holds what it printed.</exception>
+    /// <summary>Runs <paramref name="words"/> and returns its standard output.</summary>
+    /// <exception cref="InvalidOperationException">The exit code is not 0. The message has the output.</exception>
     public static async Task<string> OfAsync(params string[] words)
     {
         using var process = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;

@@ -59,8 +59,8 @@ public static class NodeCalls
         }
     }
 
-    /// <summary>Creates or changes a subscription through the node; asked to come again later (503), it does so for a minute.</summary>
-    /// <exception cref="InvalidOperationException">The node said no; the message holds its answer.</exception>
+    /// <summary>Creates or changes a subscription, and retries for a minute after a 503.</summary>
+    /// <exception cref="InvalidOperationException">The node rejected the request. The message has its response.</exception>
     public static Task CreateSubscriptionAsync(
         this INode node, string id, string callbackUrl, int maxInFlight = 1,
         string? authorization = null, string? secret = null) =>
@@ -70,8 +70,8 @@ public static class NodeCalls
     public static Task PutSubscriptionAsync(this INode node, string id, object body) =>
         UntilTakenAsync(() => node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}", body));
 
-    /// <summary>What the node says about a subscription; asked to come again later (503), it does so for a minute.</summary>
-    /// <exception cref="InvalidOperationException">The node said no; the message holds its answer.</exception>
+    /// <summary>Reads a subscription, and retries for a minute after a 503.</summary>
+    /// <exception cref="InvalidOperationException">The node rejected the request. The message has its response.</exception>
     public static async Task<JsonElement> ReadSubscriptionAsync(this INode node, string id)
     {
         var text = await UntilTakenAsync(() => node.Api.GetAsync(new Uri($"/v1/subscriptions/{id}", UriKind.Relative)));
@@ -83,7 +83,7 @@ public static class NodeCalls
     public static Task CommandAsync(this INode node, string id, string command) =>
         UntilTakenAsync(() => node.Api.PostAsync(new Uri($"/v1/subscriptions/{id}/{command}", UriKind.Relative), null));
 
-    /// <summary>Hands over a small event, once, and gives the node's answer.</summary>
+    /// <summary>Sends a small event once, and returns the response.</summary>
     public static async Task<HttpResponseMessage> HandOverAsync(this INode node, string subscription, string eventId)
     {
         const string Body =
@@ -96,8 +96,8 @@ public static class NodeCalls
         return await node.Api.SendAsync(request);
     }
 
-    /// <summary>Hands over a small event as senders do: asked to come again later (503), it does so for a minute.</summary>
-    /// <exception cref="InvalidOperationException">The node said no; the message holds its answer.</exception>
+    /// <summary>Sends a small event, and retries for a minute after a 503, as a sender would.</summary>
+    /// <exception cref="InvalidOperationException">The node rejected the request. The message has its response.</exception>
     public static Task HandOverUntilAcceptedAsync(this INode node, string subscription, string eventId) =>
         UntilTakenAsync(() => node.HandOverAsync(subscription, eventId));
 

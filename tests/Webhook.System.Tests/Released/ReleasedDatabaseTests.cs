@@ -5,7 +5,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Released;
 
-/// <summary>Databases as released versions left them, held to the lists of what is in them.</summary>
+/// <summary>Opens the databases that released versions wrote, and compares each with its expected contents.</summary>
 public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable, IClassFixture<SharedPostgres>
 {
     /// <summary>Longer than the files will be kept: what was delivered counts as young.</summary>

@@ -3,7 +3,7 @@ using Webhook.Cluster.Hosting.Options;
 
 namespace Webhook.Tests;
 
-/// <summary>What the reader of options says of settings; of two with one key the later counts.</summary>
+/// <summary>The validation errors for these settings. If a key is repeated, the last value applies.</summary>
 internal static class OptionsFaults
 {
     public static IReadOnlyList<string> Of(params (string Key, string Value)[] settings) => OptionsReader

@@ -27,7 +27,7 @@ public abstract record CommandReply
     internal bool ConfirmsStoredState => this
         is View
         or Direct { Message: Duplicate or Replayed }
-        or Direct { Message: CommandRejected { Reason: CommandError.NotFound, Field: "event" } };
+        or Direct { Message: CommandRejected { Reason: CommandError.NotFound, Field: CommandRejected.EventField } };
 
     /// <summary>A reply whose content is known before the command's records are written.</summary>
     public sealed record Direct(object Message) : CommandReply;

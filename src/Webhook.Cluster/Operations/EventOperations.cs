@@ -29,7 +29,7 @@ internal sealed class EventOperations(
         ViewAsync<EventDetail>(caller, target, async () =>
         {
             var found = await search.GetAsync(target.Id, reference, cancellation);
-            return found.Rejection is { Field: "event", WasDropped: false } error
+            return found.Rejection is { Field: CommandRejected.EventField, WasDropped: false } error
                 ? await rejections.ExplainAsync(error, target.Id, await GenerationAsync(caller, target), reference, cancellation)
                 : found;
         });

@@ -1,3 +1,5 @@
+using Webhook.Domain.Commands;
+
 namespace Webhook.Cluster.Problems;
 
 /// <summary>
@@ -56,7 +58,7 @@ internal static class ProblemType
         StatusCodes.Status404NotFound => field switch
         {
             "id" or "subscription" => "subscription-not-found",
-            "event" => "event-not-found",
+            CommandRejected.EventField => "event-not-found",
             "address" => "member-not-found",
             "outbox" => "outbox-not-found",
             _ => "no-such-call",

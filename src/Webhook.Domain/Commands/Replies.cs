@@ -60,6 +60,12 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     /// <summary>The <see cref="Code"/> of a filter or transformation that cannot be parsed.</summary>
     internal const string SyntaxError = "syntax-error";
 
+    /// <summary>
+    /// The <see cref="Field"/> of a rejection that concerns an event instead of its subscription. An actor sends such a
+    /// <see cref="CommandError.NotFound"/> only after a commit: see <see cref="CommandReply.ConfirmsStoredState"/>.
+    /// </summary>
+    internal const string EventField = "event";
+
     /// <summary>The reply to a change of settings that must not reactivate the subscription.</summary>
     public static readonly CommandRejected Cancelled =
         new(CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");

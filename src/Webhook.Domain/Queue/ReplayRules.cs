@@ -115,7 +115,7 @@ internal static class ReplayRules
 
         if (command.OnlyIfParked && !state.Held.IsParked(command.EventId))
         {
-            return Decision.Rejected(CommandError.NotFound, "event", "No parked event has this id.");
+            return Decision.Rejected(CommandError.NotFound, CommandRejected.EventField, "No parked event has this id.");
         }
 
         return state.Held.Find(command.EventId) is { } held
@@ -123,7 +123,7 @@ internal static class ReplayRules
                 [new EventDropped(command.EventId, now) { Learner = LearnerHash.FromPayload(held.Payload) }],
                 new CommandReply.Direct(SubscriptionViews.Event(held, state.Held.IsParked(held.EventId))))
             : Decision.Rejected(
-                CommandError.NotFound, "event",
+                CommandError.NotFound, CommandRejected.EventField,
                 "No queued or parked event has this id. Delivered events cannot be dropped.");
     }
 

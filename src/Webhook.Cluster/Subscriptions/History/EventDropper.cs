@@ -82,7 +82,7 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
             dropped += replies.Count(reply => !reply.IsRejected);
             foreach (var (reference, reply) in batch.Zip(replies))
             {
-                if (reply.Rejection is { Reason: CommandError.NotFound, Field: "event" })
+                if (reply.Rejection is { Reason: CommandError.NotFound, Field: CommandRejected.EventField })
                 {
                     notFound.Add(reference);
                 }

@@ -17,7 +17,7 @@ internal sealed class EventLookup
 {
     /// <summary>The reply if <see cref="StoppedEarly"/> is set and an event was not found.</summary>
     public static readonly CommandRejected Incomplete = new(
-        CommandError.Conflict, "event",
+        CommandError.Conflict, CommandRejected.EventField,
         "The search reached its time limit before it got to the oldest events. Use the event's sequence number, such as #17, "
             + "instead of its id. To find the number, search the event list within a date range.");
 

@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 internal static class EventResolver
 {
     private static readonly CommandRejected NotHeld = new(
-        CommandError.NotFound, "event",
+        CommandError.NotFound, CommandRejected.EventField,
         "No queued or parked event has this sequence number. Delivered events cannot be dropped.");
 
     /// <summary>Returns <c>NotFound</c> for the field <c>event</c> if the event is neither queued nor parked.</summary>

@@ -20,7 +20,8 @@ public sealed class EventSearch(
             + "subscription id, or is among older rejections that are no longer stored.";
 
     private static readonly CommandRejected Dropped = new(
-        CommandError.NotFound, "event", "The event was dropped by an operator, so its payload has been deleted.")
+        CommandError.NotFound, CommandRejected.EventField,
+        "The event was dropped by an operator, so its payload has been deleted.")
     {
         WasDropped = true,
     };
@@ -154,7 +155,7 @@ public sealed class EventSearch(
         var start = reply.Value;
         var number = EventReference.ParseNumber(reference);
         var resolved = number is null ? null : await EventResolver.FindHeldAsync(client, id, reference, cancellation);
-        if (resolved?.Rejection is { } rejected and not { Reason: CommandError.NotFound, Field: "event" })
+        if (resolved?.Rejection is { } rejected and not { Reason: CommandError.NotFound, Field: CommandRejected.EventField })
         {
             return rejected;
         }
@@ -225,7 +226,8 @@ public sealed class EventSearch(
         CommandRejected NotFound() =>
             lookup.StoppedEarly
                 ? EventLookup.Incomplete
-                : new CommandRejected(CommandError.NotFound, "event", number is null ? UnknownId : EventHistory.NotFoundDetail);
+                : new CommandRejected(
+                    CommandError.NotFound, CommandRejected.EventField, number is null ? UnknownId : EventHistory.NotFoundDetail);
     }
 
     /// <summary>Builds commands that reproduce the POST, or a shell comment if the transformation fails.</summary>
@@ -318,8 +320,8 @@ public sealed class EventSearch(
                 when (filter.State == EventFilter.All || filter.State == view.State)
                     && filter.Includes(EventFields.ReadCompletedAt(payload), view.AcceptedAt!.Value, view.DeliveredAt) =>
                 new EventList([view], null),
-            { Rejection: { Reason: CommandError.Conflict, Field: "event" } } => default(Result<EventList>),
-            { Rejection: { } rejected and not { Reason: CommandError.NotFound, Field: "event" } } => rejected,
+            { Rejection: { Reason: CommandError.Conflict, Field: CommandRejected.EventField } } => default(Result<EventList>),
+            { Rejection: { } rejected and not { Reason: CommandError.NotFound, Field: CommandRejected.EventField } } => rejected,
             _ => new EventList([], null),
         };
 

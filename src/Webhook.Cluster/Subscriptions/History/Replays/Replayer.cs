@@ -56,7 +56,7 @@ public sealed class Replayer(
                 case { Value: { } view }:
                     held.Add(view);
                     break;
-                case { Rejection: { } rejection and not { Reason: CommandError.NotFound, Field: "event" } }:
+                case { Rejection: { } rejection and not { Reason: CommandError.NotFound, Field: CommandRejected.EventField } }:
                     return rejection;
                 default:
                     past.Add(reference);

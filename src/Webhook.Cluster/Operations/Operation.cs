@@ -22,7 +22,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation AcceptInvitation = Create with { AllowsInvitation = true };
     public static readonly Operation ChangeSettings = new(AuditNames.ChangeSettings, Policies.ChangeOwn);
     public static readonly Operation ChangeOperatorSettings = ChangeSettings with { Policy = Policies.Operate };
-    public static readonly Operation RotateSecret = new(AuditNames.RotateSecret, Policies.ChangeOwn);
+    public static readonly Operation RotateSecret = new(AuditNames.RotateSecret, Policies.ChangeOwn) { Settings = ["secret"] };
     public static readonly Operation ExportSecrets = new(AuditNames.ExportSecrets, Policies.Operate);
     public static readonly Operation Cancel = new(AuditNames.Cancel, Policies.Operate);
     public static readonly Operation Pause = new(AuditNames.Pause, Policies.Operate);
@@ -55,6 +55,9 @@ internal sealed record Operation(string? Name, string Policy)
 
     /// <summary>The URL that the operation has saved. Only its host is logged, because the rest can be secret.</summary>
     public string? CallbackUrl { get; init; }
+
+    /// <summary>The names of the settings that the operation saves. They are logged, because a failover can undo them.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
 
     /// <summary>Whether a page may make this change to a cancelled subscription.</summary>
     public bool AllowsCancelled { get; private init; }

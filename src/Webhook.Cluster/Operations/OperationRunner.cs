@@ -135,20 +135,26 @@ internal sealed class OperationRunner(
             return;
         }
 
+        var result = outcome == Done ? AuditEntry.Done : AuditEntry.Unknown;
         var source = isCustomer && caller.Via == Via.Dashboard ? $"link issued by {key}" : null;
         if (caller.Invitation is { } invitation)
         {
             (isCustomer, source) = (true, $"invitation issued by {invitation.IssuedBy}");
-            _log.LogInformation(
-                "Invited customer ran {Change} on {Target} ({Detail}): {Result}", change, id, source,
-                outcome == Done ? AuditEntry.Done : AuditEntry.Unknown);
+            _log.LogInformation("Invited customer ran {Change} on {Target} ({Detail}): {Result}", change, id, source, result);
         }
 
+        var by = isCustomer ? $"the customer ({source ?? key})" : key;
         if (Uri.TryCreate(operation.CallbackUrl, UriKind.Absolute, out var url))
         {
+            _log.LogInformation("Callback URL of {Subscription} was set to the host {Host} by {By}", id, url.IdnHost, by);
+        }
+
+        if (operation.Settings.Count > 0)
+        {
+            // After a failure, the id may not have been validated.
             _log.LogInformation(
-                "Callback URL of {Subscription} was set to the host {Host} by {By}", id, url.IdnHost,
-                isCustomer ? $"the customer ({source ?? key})" : key);
+                "Settings of {Subscription} ({Settings}) were saved by {By}: {Result}", id.ReplaceLineEndings(" "),
+                string.Join(", ", operation.Settings), by, result);
         }
 
         audit.Add(

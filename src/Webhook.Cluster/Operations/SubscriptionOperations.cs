@@ -50,15 +50,16 @@ internal sealed class SubscriptionOperations(
         var operation = onlyNew
             ? Operation.Create
             : (isForOperators ? Operation.ChangeOperatorSettings : Operation.ChangeSettings) with { Detail = change.Given };
+        var names = change.ListSettings();
         string? discarded = null;
-        return runner.RunAsync(caller, operation, target, SaveAsync, Describe);
+        return runner.RunAsync(caller, operation with { Settings = names }, target, SaveAsync, Describe);
 
         Operation Describe(SettingsSaved saved)
         {
             var done = saved.Created
                 ? Operation.Create with { Detail = change.Pause ? "paused" : null, ListDiscarded = () => discarded }
                 : operation;
-            return done with { CallbackUrl = change.CallbackUrl.IsGiven ? saved.View.CallbackUrl : null };
+            return done with { Settings = names, CallbackUrl = change.CallbackUrl.IsGiven ? saved.View.CallbackUrl : null };
         }
 
         async Task<Result<SettingsSaved>> SaveAsync()
@@ -89,10 +90,13 @@ internal sealed class SubscriptionOperations(
     }
 
     /// <summary>Creates an invited customer's subscription, unless the id has ever existed. Cannot be cancelled.</summary>
-    public Task<Result<SubscriptionStored>> AcceptInvitationAsync(Caller caller, string id, SettingsChange change) =>
-        runner.RunAsync(
-            caller, Operation.AcceptInvitation, id, () => settings.StoreAsync(new AcceptInvitation(id, change), default),
-            stored => Operation.AcceptInvitation with { CallbackUrl = stored.View.CallbackUrl });
+    public Task<Result<SubscriptionStored>> AcceptInvitationAsync(Caller caller, string id, SettingsChange change)
+    {
+        var operation = Operation.AcceptInvitation with { Settings = change.ListSettings() };
+        return runner.RunAsync(
+            caller, operation, id, () => settings.StoreAsync(new AcceptInvitation(id, change), default),
+            stored => operation with { CallbackUrl = stored.View.CallbackUrl });
+    }
 
     public Task<Result<SigningSecretCreated>> RotateSecretAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>

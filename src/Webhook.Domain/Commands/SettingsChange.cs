@@ -76,6 +76,15 @@ public sealed record SettingsChange(
             .Append(Pause ? "pause" : null)
             .OfType<string>());
 
+    /// <summary>The names of the settings in this change, including those in <see cref="EncryptedSecrets"/>.</summary>
+    internal IReadOnlyList<string> ListSettings()
+    {
+        // An encrypted secret can be a part of its setting, such as oauth.client_secret.
+        var encrypted = EncryptedSecrets?.Keys.Select(field => field.Split('.')[0]).ToList() ?? [];
+        var settings = SettingsTable.All.Where(setting => setting.IsGivenIn(this) || encrypted.Contains(setting.Name));
+        return [.. settings.Select(setting => setting.Name)];
+    }
+
     /// <summary>Returns the names of the settings that a change may have set, from its <see cref="Given"/>.</summary>
     internal static IEnumerable<string> ParseGiven(string text) =>
         text.Split(", ").SelectMany(name => name == "encrypted_secrets" ? SettingsTable.Credentials : [name])

@@ -108,6 +108,11 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
 
     private async Task<JsonObject?> ReadConfirmedAsync(string id)
     {
+        if (Volatile.Read(ref _cannotConfirm))
+        {
+            return await ReadAsync(id);
+        }
+
         try
         {
             return await FindAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/confirm"));
@@ -136,7 +141,10 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
         }
         catch (ApiException e) when (e.IsTemporary)
         {
-            throw new ApiException($"Nothing was imported. Cannot read {id} (line {row.Line}): {e.Message}");
+            var problem = ConfirmsState && !Volatile.Read(ref _cannotConfirm)
+                ? $"Cannot confirm the state of {id} (line {row.Line}), which needs a writable database"
+                : $"Cannot read {id} (line {row.Line})";
+            throw new ApiException($"Nothing was imported. {problem}: {e.Message}");
         }
 
         return await PlanAsync(row, current, undecryptable: []);

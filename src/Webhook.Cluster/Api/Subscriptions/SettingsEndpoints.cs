@@ -2,6 +2,7 @@ using System.Text.Json;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
+using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 
 namespace Webhook.Cluster.Api.Subscriptions;
@@ -26,7 +27,7 @@ internal static class SettingsEndpoints
             .WithSummary("Validate settings")
             .WithDescription("Checks the values in the body of a `PUT`. Nothing is saved, and the subscription need not exist.")
             .Accepts<PutBody>("application/json").Produces(StatusCodes.Status204NoContent)
-            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).WithMetadata(new SuccessLogLevel(LogLevel.Debug));
         routes.MapPost("/{id}/dry-run", DryRunAsync)
             .WithName("DryRunSettings").Requires(Operation.Preview)
             .WithSummary("Validate settings and get their warnings")
@@ -34,7 +35,7 @@ internal static class SettingsEndpoints
                 "Checks the values in the body of a `PUT`, and returns the `warning` about those values. Nothing is "
                     + "saved, and the subscription need not exist.")
             .Accepts<PutBody>("application/json").Produces<SettingsDryRun>()
-            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).WithMetadata(new SuccessLogLevel(LogLevel.Debug));
         routes.MapPost("/{id}/preview", PreviewAsync)
             .WithName("PreviewTransformation").Requires(Operation.Preview)
             .WithSummary("Preview a payload transformation")

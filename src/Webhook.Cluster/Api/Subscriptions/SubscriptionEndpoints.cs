@@ -3,6 +3,7 @@ using System.Security.Claims;
 using Microsoft.AspNetCore.Mvc;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
+using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
@@ -35,7 +36,8 @@ internal static class SubscriptionEndpoints
                 "While a synchronous standby is unavailable, a `GET` can show a change that has failed with 503, and that a "
                     + "failover will undo. This request first waits until earlier changes are durable. It changes no setting "
                     + "or event.")
-            .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
+            .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
+            .WithMetadata(new SuccessLogLevel(LogLevel.Debug));
         routes.MapDelete("/{id}", CancelAsync)
             .WithName("CancelSubscription").Requires(Operation.Cancel)
             .WithSummary("Cancel a subscription")

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions.History;
 
 namespace Webhook.Tests.Cli.Transfer;
@@ -59,6 +61,26 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
 
         Assert.Contains("1 unchanged", (await ImportAsync(shared.Node, file)).Output, StringComparison.Ordinal);
         Assert.Equal(records + 1, await CountRecordsAsync());
+    }
+
+    [Fact]
+    public async Task An_unchanged_import_and_a_dry_run_add_no_line_to_the_log_of_changes()
+    {
+        using var lines = new LogLines();
+        await using var node = await ApiNode.StartAsync(
+            folder: null, services => services.AddSingleton<ILoggerProvider>(lines),
+            $"--Logging:LogLevel:{AuditLog.Category}=Information");
+        await ImportAsync(node, $"id,callback_url\nnightly,{Url}");
+        Assert.Contains(lines, line => line.Contains("PUT /v1/subscriptions/nightly", StringComparison.Ordinal));
+        lines.Clear();
+
+        var unchanged = await ImportAsync(node, $"id,callback_url\nnightly,{Url}");
+        var dryRun = await ImportAsync(node, $"id,callback_url\nnightly,{Url}/new", "--dry-run");
+        await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nightly/validate", "{}");
+
+        Assert.Contains("1 unchanged", unchanged.Output, StringComparison.Ordinal);
+        Assert.Contains("1 to update", dryRun.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain(lines, line => line.Contains("nightly", StringComparison.Ordinal));
     }
 
     [Fact]

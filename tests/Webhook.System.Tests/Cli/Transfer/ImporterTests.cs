@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cli;
 using Webhook.Cli.Transfer;
+using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
@@ -321,6 +322,32 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         Assert.Equal(isOlderNode, $"{progress}".Contains("cannot confirm", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task An_import_that_is_not_allowed_to_confirm_asks_only_once()
+    {
+        await using var server = await UnconfirmingNode.StartAsync(StatusCodes.Status403Forbidden);
+        using var api = new ApiConnection(server.BaseAddress, key: null);
+        var importer = new Importer(api, _throttle, discard: null, TextWriter.Null) { ConfirmsState = true };
+
+        var plans = await importer.PlanAsync(SubscriptionCsv.Read($"id,callback_url\na,{Url}\nb,{Url}\nc,{Url}"));
+
+        Assert.Equal([0, 0, 0], plans.Select(plan => plan.Steps.Count));
+        Assert.Equal(1, server.Confirmations);
+    }
+
+    [Fact]
+    public async Task An_import_that_gets_no_commit_says_that_it_needs_a_writable_database()
+    {
+        await using var server = await UnconfirmingNode.StartAsync(StatusCodes.Status503ServiceUnavailable);
+        using var api = new ApiConnection(server.BaseAddress, key: null);
+        var importer = new Importer(api, _throttle, discard: null, TextWriter.Null) { ConfirmsState = true };
+
+        var error = await Assert.ThrowsAsync<ApiException>(
+            () => importer.PlanAsync(SubscriptionCsv.Read($"id,callback_url\na,{Url}")));
+
+        Assert.Contains("writable", error.Message, StringComparison.Ordinal);
+    }
+
     private Importer CreateImporter() => new(_api, _throttle, discard: null, TextWriter.Null);
 
     private Task<IReadOnlyList<ImportPlan>> PlanAsync(string text) => CreateImporter().PlanAsync(ImportFile.Parse(Encoding.UTF8.GetBytes(text)));
@@ -354,6 +381,28 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
     {
         var stored = (await _node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSettings(id), default)).Value!;
         return stored with { Settings = stored.Settings.SelectSecrets(_node.Services.GetRequiredService<SecretVault>().Decrypt) };
+    }
+
+    /// <summary>Shows every subscription as active, and fails each request to confirm it.</summary>
+    private sealed class UnconfirmingNode : LoopbackServer
+    {
+        private int _confirmations;
+
+        private UnconfirmingNode(int status)
+        {
+            Routes.MapGet("/v1/subscriptions/{id}", (string id) => new { id, phase = "Idle", callback_url = Url });
+            Routes.MapPost("/v1/subscriptions/{id}/confirm", () =>
+            {
+                Interlocked.Increment(ref _confirmations);
+                return Results.Problem("Not confirmed.", statusCode: status, type: ProblemType.For(status, field: null));
+            });
+        }
+
+        public Uri BaseAddress => new(Address);
+
+        public int Confirmations => _confirmations;
+
+        public static Task<UnconfirmingNode> StartAsync(int status) => StartAsync(new UnconfirmingNode(status));
     }
 
     /// <summary>Rejects the first two requests with 429, and can hide the routes and the field that 0.7.0 lacks.</summary>

@@ -63,8 +63,8 @@ public sealed class MySqlServer : IReplicatedServer
         return NodeDatabase.MySql(own.ConnectionString);
     }
 
-    /// <summary>The replica replays the whole binary log, so it needs no backup.</summary>
-    async Task<IReplicatedServer> IReplicatedServer.AddStandbyAsync()
+    /// <summary>Starts a read-only replica. It replays the whole binary log, so it needs no backup.</summary>
+    public async Task<MySqlServer> StartReplicaAsync()
     {
         var replica = await StartAsync(_connection.Password, [.. ReplicationOptions(), "--read-only"]);
         await replica.RunAsync(IsMariaDb
@@ -77,6 +77,17 @@ public sealed class MySqlServer : IReplicatedServer
         return replica;
     }
 
+    /// <summary>Runs statements as the administrator, and returns the first value.</summary>
+    public async Task<object?> RunAsync(string sql)
+    {
+        await using var connection = new MySqlConnection($"{_connection.ConnectionString};Pooling=false");
+        await connection.OpenAsync();
+        await using var command = new MySqlCommand(sql, connection);
+        return await command.ExecuteScalarAsync();
+    }
+
+    async Task<IReplicatedServer> IReplicatedServer.AddStandbyAsync() => await StartReplicaAsync();
+
     async Task IReplicatedServer.HandOverToAsync(IReplicatedServer standby)
     {
         var replica = (MySqlServer)standby;
@@ -84,13 +95,19 @@ public sealed class MySqlServer : IReplicatedServer
         await replica.RunAsync("STOP REPLICA; SET GLOBAL read_only = OFF");
     }
 
+    /// <summary>Crashes the server, and keeps its data.</summary>
+    public Task KillAsync()
+    {
+        _process!.Kill();
+        return _process.WaitForExitAsync();
+    }
+
     /// <summary>Ends the server and throws its data away.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_process is not null)
         {
-            _process.Kill();
-            await _process.WaitForExitAsync();
+            await KillAsync();
             _process.Dispose();
         }
 
@@ -131,14 +148,6 @@ public sealed class MySqlServer : IReplicatedServer
             async () => await replica.RunAsync($"SHOW DATABASES LIKE '{marker}'") is not null,
             () => $"the replica has caught up; it printed:\n{replica._output}",
             StartTimeout);
-    }
-
-    private async Task<object?> RunAsync(string sql)
-    {
-        await using var connection = new MySqlConnection($"{_connection.ConnectionString};Pooling=false");
-        await connection.OpenAsync();
-        await using var command = new MySqlCommand(sql, connection);
-        return await command.ExecuteScalarAsync();
     }
 
     private async Task StartAsync(string[] options)

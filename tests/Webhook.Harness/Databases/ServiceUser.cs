@@ -1,7 +1,7 @@
 namespace Webhook.Harness.Databases;
 
 /// <summary>Database servers refuse to run as root, so root starts them as <c>nobody</c>, a user that exists without their packages.</summary>
-internal static class ServiceUser
+public static class ServiceUser
 {
     private const string Nobody = "65534";
 

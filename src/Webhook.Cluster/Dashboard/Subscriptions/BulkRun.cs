@@ -27,7 +27,8 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Cancel
 
     /// <summary>The most frequent rejection messages, with their counts.</summary>
     public IEnumerable<(string Error, int Times)> Errors =>
-        _errors.OrderByDescending(f => f.Value).Select(f => (f.Key, f.Value)).Take(MaxErrors);
+        // Sorting would count and then copy, and throw if a worker added an entry in between. This ToArray is atomic.
+        _errors.ToArray().OrderByDescending(f => f.Value).Select(f => (f.Key, f.Value)).Take(MaxErrors);
 
     /// <summary>Runs until all matches are processed or the token is cancelled. Completed changes are not rolled back.</summary>
     public async Task RunAsync(SubscriptionListFilter filter, CancellationToken cancellation)

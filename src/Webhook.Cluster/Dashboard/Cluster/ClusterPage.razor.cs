@@ -93,11 +93,23 @@ public sealed partial class ClusterPage
         };
     }
 
-    private async Task RunActionAsync(MemberAction move, string address)
+    private async Task RunActionAsync(MemberAction move, MemberView shown)
     {
+        if (await RefuseIfChangedAsync(shown))
+        {
+            return;
+        }
+
+        var address = shown.Address;
         var name = ShardText.HostPort(address);
         var here = address == _view!.Self ? " This node is serving your dashboard, so switch to another node afterwards." : "";
         if (!await ConfirmationDialog.AskAsync(Dialogs, $"{move.Verb} {name}?", move.Confirmation + here, move.Verb))
+        {
+            return;
+        }
+
+        // A supervisor can restart the node while the question is open.
+        if (await RefuseIfChangedAsync(shown))
         {
             return;
         }
@@ -111,6 +123,20 @@ public sealed partial class ClusterPage
         _pending.Add((move, address));
         _outcomes.Add(new Outcome(Severity.Info, $"{name} {move.Begun}"));
         await RefreshAsync();
+    }
+
+    private async Task<bool> RefuseIfChangedAsync(MemberView shown)
+    {
+        var current = await Inspector.GetViewAsync(withRegions: false, Disposed);
+        if (MemberAction.DescribeChange(shown, current.Members) is not { } change)
+        {
+            return false;
+        }
+
+        _outcomes.Add(new Outcome(Severity.Warning, $"Nothing was changed, because {shown.HostPort()} {change}."));
+        Live.RefreshBriefly();
+        await RefreshAsync();
+        return true;
     }
 
     private sealed record Outcome(Severity Severity, string Text);

@@ -1,3 +1,4 @@
+using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Operations;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
@@ -20,4 +21,15 @@ internal sealed record MemberAction(Operation Operation, string Verb, string Con
             + "running exits without a handoff. Its subscriptions restart on the remaining nodes.",
         "is marked as down.",
         "has been removed.");
+
+    /// <summary>Says how a member differs from what the page showed; null if the user's decision still applies.</summary>
+    public static string? DescribeChange(MemberView shown, IEnumerable<MemberView> members)
+    {
+        if (members.FirstOrDefault(member => member.Address == shown.Address) is not { } current)
+        {
+            return "is no longer a member of the cluster";
+        }
+
+        return current.Reachable && !shown.Reachable ? "is reachable again" : null;
+    }
 }

@@ -22,8 +22,9 @@ internal sealed class CustomerOperations(
             caller, Operation.CreateLink with { Detail = "invitation" }, id,
             async () => await links.InviteAsync(id, validFor, await NameOfAsync(caller), origin, cancellation));
 
-    public Task<Result<LinksRevoked>> RevokeLinksAsync(Caller caller, string id, CancellationToken cancellation = default) =>
-        runner.RunAsync(caller, Operation.RevokeLinks, id, () => links.RevokeAsync(id, cancellation));
+    public Task<Result<LinksRevoked>> RevokeLinksAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        runner.RunAsync(caller, Operation.RevokeLinks, target, () => links.RevokeAsync(target.Id, cancellation));
 
     public Task<Result<VerificationEmailSent>> SendVerificationEmailAsync(Caller caller, OperationTarget target) =>
         RunOnCurrentAsync(caller, Operation.SendVerificationEmail, target, verification.SendEmailAsync);

@@ -18,7 +18,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation Preview = new(null, Policies.Operate);
     public static readonly Operation ConfirmState = new(null, Policies.Operate);
 
-    public static readonly Operation Create = new(AuditNames.Create, Policies.Operate);
+    public static readonly Operation Create = new(AuditNames.Create, Policies.Operate) { AllowsCancelled = true };
     public static readonly Operation AcceptInvitation = Create with { AllowsInvitation = true };
     public static readonly Operation ChangeSettings = new(AuditNames.ChangeSettings, Policies.ChangeOwn);
     public static readonly Operation ChangeOperatorSettings = ChangeSettings with { Policy = Policies.Operate };
@@ -35,7 +35,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation ResolveRejections = new("resolve rejections", Policies.Operate);
 
     public static readonly Operation CreateLink = new("new link", Policies.Operate);
-    public static readonly Operation RevokeLinks = new(AuditNames.RevokeLinks, Policies.Operate);
+    public static readonly Operation RevokeLinks = new(AuditNames.RevokeLinks, Policies.Operate) { AllowsCancelled = true };
     public static readonly Operation SendVerificationEmail = new("send verification email", Policies.ChangeOwn);
     public static readonly Operation VerifyContact = new("verify contact", Policies.Operate);
     public static readonly Operation ConfirmContact = VerifyContact with { Policy = Policies.ChangeOwn, AllowsCancelled = true };

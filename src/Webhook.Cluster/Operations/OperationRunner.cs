@@ -18,6 +18,8 @@ internal sealed class OperationRunner(
     public static readonly CommandRejected NotVisible = new(
         CommandError.NotFound, null, "Your link is not valid for this subscription. Request a new link.");
 
+    public static readonly CommandRejected Cancelled = new(CommandError.Conflict, null, "The subscription is cancelled.");
+
     /// <summary>What staff get instead of <see cref="NotVisible"/>, since they need no link.</summary>
     private static readonly CommandRejected CreatedAgain = new(
         CommandError.NotFound, null, "The subscription was cancelled and created again. Reload the page.");
@@ -106,7 +108,7 @@ internal sealed class OperationRunner(
         }
 
         var isRejected = now.Value.Phase == Phase.Cancelled && operation is { Name: not null, AllowsCancelled: false };
-        return isRejected ? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled.") : null;
+        return isRejected ? Cancelled : null;
     }
 
     /// <summary>Audits a change unless it certainly had no effect. <see cref="AuditLog"/> writes the API's log lines.</summary>

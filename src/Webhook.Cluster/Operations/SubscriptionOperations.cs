@@ -18,7 +18,7 @@ internal sealed class SubscriptionOperations(
         CommandError.Conflict, null, "Delivery is paused, and only an operator can end a pause.");
 
     private static readonly CommandRejected PausedMeanwhile = new(
-        CommandError.Conflict, null, "The subscription was paused after it was selected, and stays paused.");
+        CommandError.Conflict, null, "The subscription was paused in the meantime. It stays paused, and nothing was retried.");
 
     /// <summary>Returns the subscription and its latest attempts, including the endpoint's responses.</summary>
     public async Task<Result<SubscriptionDetail>> ReadAsync(Caller caller, string id, CancellationToken cancellation = default)
@@ -33,6 +33,14 @@ internal sealed class SubscriptionOperations(
         var status = await statuses.AddToAsync(view.Value, cancellation);
         return attempts.Map(latest => new SubscriptionDetail(status, latest.Attempts));
     }
+
+    /// <summary>Returns the current state of the subscription that a page shows, unless its id has been reused.</summary>
+    public Task<Result<SubscriptionView>> ReadCurrentAsync(Caller caller, SubscriptionView shown) =>
+        runner.RunAsync<SubscriptionView>(caller, Operation.ViewEvents, shown, async () =>
+        {
+            var view = await client.AskAsync(new GetSubscription(shown.Id), CancellationToken.None);
+            return view.IsRejected ? view : await statuses.AddToAsync(view.Value, CancellationToken.None);
+        });
 
     public Task<Result<AttemptList>> ListFailedAttemptsAsync(
         Caller caller, OperationTarget target, long? after, int limit, CancellationToken cancellation) =>

@@ -69,6 +69,7 @@ public sealed class OperationAccessTests : IAsyncLifetime
         var secrets = new Dictionary<string, string?>();
 
         Add("customer support helpdesk operator", (c, s) => subscriptions.ReadAsync(c, s.Id));
+        Add("customer support helpdesk operator", (c, s) => subscriptions.ReadCurrentAsync(c, s));
         Add("customer support helpdesk operator", (c, s) => subscriptions.ListFailedAttemptsAsync(c, s, null, 1, default));
         Add("customer support helpdesk operator", (c, s) => events.ListAsync(c, s, new("all"), null, 1, default));
         Add("customer support helpdesk operator", (c, s) => events.GetAsync(c, s, "event-1", default));

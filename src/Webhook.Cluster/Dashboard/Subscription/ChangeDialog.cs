@@ -13,11 +13,19 @@ public abstract class ChangeDialog : SubscriptionComponent
     /// <summary>Why the latest change was rejected; null if it succeeded.</summary>
     private protected ChangeResult? Error { get; set; }
 
+    private protected Task ShowErrorAsync(ChangeResult error)
+    {
+        Error = error;
+        return Task.CompletedTask;
+    }
+
     /// <summary>Waits for a change, and sets <see cref="Error"/> if it is rejected.</summary>
     private protected async Task<Result<T>> RunAsync<T>(Task<Result<T>> change)
         where T : class
     {
         IsBusy = true;
+        // Blazor renders only at a handler's first await, which may have been a read.
+        StateHasChanged();
         var reply = await change;
         IsBusy = false;
         Error = reply.IsRejected ? ChangeResult.From(reply.Rejection) : null;

@@ -12,7 +12,8 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <summary>The message shown to the user after an action.</summary>
 public sealed record ChangeResult(Severity Severity, string Text, ErrorKind ErrorKind = ErrorKind.Other)
 {
-    internal const string RetryStarted = "Retry started.";
+    /// <summary>A new instance each time, so that a second failure is announced too.</summary>
+    internal static ChangeResult ReadFailed => new(Severity.Error, "Could not load the subscription's current state. Try again.");
 
     /// <summary>The rejection that the message describes, if any.</summary>
     internal CommandRejected? Rejection { get; private init; }
@@ -30,6 +31,14 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
     {
         Rejection = rejected,
     };
+
+    /// <summary>Describes why the facts for a dialog could not be read.</summary>
+    internal static ChangeResult FromFailedRead(CommandRejected rejected) =>
+        rejected.Reason == CommandError.Unavailable ? ReadFailed : From(rejected);
+
+    internal static ChangeResult FromRetry(SubscriptionView resumed) => resumed.Undelivered == 0
+        ? new(Severity.Warning, "No queued events are left to retry.")
+        : From(resumed, "Retry started.");
 
     /// <summary>Describes a change that returns the subscription. <paramref name="done"/> says what has happened.</summary>
     internal static ChangeResult From(SubscriptionView view, string done) =>
@@ -54,22 +63,30 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         { NotFound: { Count: > 0 } gone } => new(
             Severity.Warning,
             $"{DisplayText.Format(replayed.Queued, "event")} queued for replay. {DisplayText.Format(gone.Count, "other")} "
-                + "could not be replayed: payloads are deleted a few days after delivery."),
+                + "could not be replayed: payloads are deleted when an event is discarded, or a few days after delivery."),
         _ => From(replayed, ReplayProgress.DescribeExpired(replayed)),
     };
 
-    internal static ChangeResult From(EventsDropped dropped) =>
-        dropped.NotFound.Count > 0
-            ? new(
-                Severity.Warning,
-                $"{DisplayText.Format(dropped.Dropped, "event")} discarded. "
-                    + $"{DisplayText.Format(dropped.NotFound.Count, "event")} had already been delivered or discarded.")
-            : new(Severity.Success, $"{DisplayText.Format(dropped.Dropped, "event")} discarded.");
+    /// <summary>Describes a discard. <paramref name="confirmed"/> is the number of events that its question named.</summary>
+    internal static ChangeResult From(EventsDropped dropped, int confirmed)
+    {
+        var done = $"{DisplayText.Format(dropped.Dropped, "event")} discarded.";
+        var gone = confirmed - dropped.Dropped;
+        return gone > 0
+            ? new(Severity.Warning, $"{done} {DisplayText.Format(gone, "event was", "events were")} no longer parked.")
+            : new(Severity.Success, done);
+    }
 
-    internal static ChangeResult From(RejectionsResolved done) => new(
-        Severity.Success,
-        $"{DisplayText.Format(done.Resolved, "rejection")} marked as resolved."
-            + (done.Remaining > 0 ? $" {DisplayText.Format(done.Remaining)} still unresolved." : ""));
+    internal static ChangeResult From(RejectionsResolved done)
+    {
+        var remaining = done.Remaining > 0 ? $" {DisplayText.Format(done.Remaining)} still unresolved." : "";
+        if (done.Resolved == 0)
+        {
+            return new(Severity.Warning, $"Nothing changed: already resolved, or rejected again in the meantime.{remaining}");
+        }
+
+        return new(Severity.Success, $"{DisplayText.Format(done.Resolved, "rejection")} marked as resolved.{remaining}");
+    }
 
     internal static ChangeResult From(TestSent sent) => sent.Result switch
     {

@@ -14,11 +14,11 @@ internal static class StatementDownload
             .WithMetadata(PageMetadata.Instance).RequireAuthorization().ExcludeFromDescription();
 
     /// <summary>The relative URL of a month's delivery statement.</summary>
-    public static string UrlFor(string subscriptionId, DateTimeOffset month) =>
-        $"./subscriptions/{subscriptionId}/statement/{month.Year}/{month.Month}";
+    public static string UrlFor(SubscriptionView view, DateTimeOffset month) =>
+        $"./subscriptions/{view.Id}/statement/{month.Year}/{month.Month}?generation={view.Generation}";
 
     private static async Task<IResult> GetAsync(
-        string id, int year, int month, HttpContext context, SubscriptionClient client, EventOperations events)
+        string id, int year, int month, int? generation, HttpContext context, SubscriptionClient client, EventOperations events)
     {
         if (year is < 2000 or > 9000 || month is < 1 or > 12)
         {
@@ -26,6 +26,8 @@ internal static class StatementDownload
         }
 
         var view = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
+        // A link on a stale page must not download the statement of the id's next owner.
+        view = view.Map(current => current with { Generation = generation ?? current.Generation });
         var since = new DateTimeOffset(year, month, 1, 0, 0, 0, TimeSpan.Zero);
         var statement = view.IsRejected
             ? view.Rejection

@@ -21,6 +21,9 @@ public sealed record SettingsDraft(
     /// <summary>The settings that the form started from; null in a draft of version 0.16.0 or older.</summary>
     public SettingsBaseline? Baseline { get; init; }
 
+    /// <summary>The generation that the input is meant for; null in a draft of version 0.19.0 or older.</summary>
+    public int? Generation { get; init; }
+
     public bool EditsClientCertificate { get; init; }
 
     public bool EditsTrustedCa { get; init; }

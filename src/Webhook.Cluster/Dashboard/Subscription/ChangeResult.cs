@@ -62,7 +62,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
     {
         { NotFound: { Count: > 0 } gone } => new(
             Severity.Warning,
-            $"{DisplayText.Format(replayed.Queued, "event")} queued for replay. {DisplayText.Format(gone.Count, "other")} "
+            $"{DisplayText.Format(replayed.Queued, "event")} queued for replay. {DisplayText.Format(gone.Count, "event")} "
                 + "could not be replayed: payloads are deleted when an event is discarded, or a few days after delivery."),
         _ => From(replayed, ReplayProgress.DescribeExpired(replayed)),
     };

@@ -7,6 +7,8 @@ using Webhook.Tests.Packaging;
 namespace Webhook.Tests.Clustering;
 
 /// <summary>The Kubernetes manifest's nodes, where machines and names have only IPv6 addresses.</summary>
+/// <remarks>These tests run alone, because Chromium aborts its requests whenever the machine gets a new address.</remarks>
+[Collection(nameof(WholeProcess))]
 public sealed class IPv6Tests : IAsyncLifetime, IDisposable
 {
     private const string Key = "an-operator-key-for-these-tests";

@@ -1,5 +1,5 @@
 namespace Webhook.Tests;
 
-/// <summary>Tests that turn on tracing or clear all SQLite pools. They run last, and alone.</summary>
+/// <summary>Tests that turn on tracing, clear all SQLite pools or add a network. They run last, and alone.</summary>
 [CollectionDefinition(nameof(WholeProcess), DisableParallelization = true)]
 public sealed class WholeProcess;

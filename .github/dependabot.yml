@@ -41,7 +41,7 @@ updates:
       - dependency-name: webhook-actors
 
   - package-ecosystem: npm
-    directories: [/tests/openid, /tests/standardwebhooks, /tests/typescript, /tests/xapi]
+    directories: [/tests/eslint, /tests/openid, /tests/standardwebhooks, /tests/typescript, /tests/xapi]
     schedule:
       interval: monthly
     groups:

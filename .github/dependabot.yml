@@ -8,9 +8,12 @@ updates:
       # A separate pull request, because Akka.NET needs the review in docs/development/upgrading-akka.md.
       akka:
         patterns: ["Akka*", "Petabridge.*"]
+      # The same goes for MudBlazor and docs/development/upgrading-blazor.md.
+      mudblazor:
+        patterns: ["MudBlazor"]
       nuget:
         patterns: ["*"]
-        exclude-patterns: ["Akka*", "Petabridge.*"]
+        exclude-patterns: ["Akka*", "Petabridge.*", "MudBlazor"]
         update-types: [minor, patch]
     ignore:
       # The compatibility tests reference our released packages.

@@ -220,10 +220,9 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
 
     private async Task<JsonElement> ReadAsync(HttpResponseMessage response)
     {
-        if ((int)response.StatusCode is >= 300 and < 400 && response.Headers.Location is { } target)
+        if (RedirectAdvice.For(_http.BaseAddress!, response) is { } redirect)
         {
-            var advice = RedirectAdvice.For(_http.BaseAddress!, response.RequestMessage!.RequestUri!, target);
-            throw new ApiException($"{(int)response.StatusCode}: {advice}");
+            throw new ApiException(redirect);
         }
 
         var bytes = await response.Content.ReadAsByteArrayAsync();

@@ -32,7 +32,7 @@ internal static class HealthCommand
             {
                 var own = parsed.GetResult(CommandLine.Url) is { Implicit: false } ? null : host.ReadListenUrl();
                 var node = (own ?? parsed.GetRequiredValue(CommandLine.Url)).GetLeftPart(UriPartial.Path).TrimEnd('/');
-                return await CheckAsync(new Uri($"{node}/healthz/{(parsed.GetValue(live) ? "live" : "ready")}"), own is not null);
+                return await CheckAsync(new Uri($"{node}/"), parsed.GetValue(live) ? "live" : "ready", own is not null);
             }
             catch (InvalidSettingsException e)
             {
@@ -42,8 +42,9 @@ internal static class HealthCommand
         return health;
     }
 
-    private static async Task<int> CheckAsync(Uri url, bool isLocal)
+    private static async Task<int> CheckAsync(Uri node, string check, bool isLocal)
     {
+        var url = new Uri(node, $"healthz/{check}");
         // The local node's certificate is issued for its public name, not for its listen address. The request has no secrets.
         using var handler = new HttpClientHandler
         {
@@ -58,6 +59,11 @@ internal static class HealthCommand
         try
         {
             using var response = await http.GetAsync(url);
+            if (RedirectAdvice.For(node, response) is { } advice)
+            {
+                return Fail(advice);
+            }
+
             var lines = Encoding.UTF8.GetString(await response.Content.ReadAsByteArrayAsync()).Split('\n');
             if ((response.StatusCode, lines[0]) is not
                 ((HttpStatusCode.OK, "Healthy" or "Degraded") or (HttpStatusCode.ServiceUnavailable, "Unhealthy")))

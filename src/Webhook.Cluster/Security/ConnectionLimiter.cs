@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
+using Webhook.Delivery;
 
 namespace Webhook.Cluster.Security;
 
@@ -16,10 +18,17 @@ internal sealed class ConnectionLimiter(int maxPerNetwork)
     public int Networks => _open.Count;
 
     /// <summary>
-    /// Passes <paramref name="connection"/> to <paramref name="serve"/>, or aborts it if its network is at the limit.
+    /// Passes <paramref name="connection"/> to <paramref name="serve"/>, or aborts it if its network is at the limit, or the
+    /// node is nearly out of file handles.
     /// </summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
     {
+        if (connection.Features.Get<IConnectionSocketFeature>() is { } tcp && FileHandleReserve.RefusesInbound(tcp.Socket))
+        {
+            connection.Abort(new ConnectionAbortedException("This node is out of file handles."));
+            return;
+        }
+
         var network = GetNetwork((connection.RemoteEndPoint as IPEndPoint)?.Address);
         try
         {

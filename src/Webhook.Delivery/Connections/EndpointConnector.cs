@@ -107,8 +107,19 @@ internal sealed class EndpointConnector(
     /// <summary>Returns the first successful connection to any of <paramref name="addresses"/>.</summary>
     /// <exception cref="SocketException">No address accepted the connection.</exception>
     /// <exception cref="NodeFaultException">This node cannot open any connection.</exception>
-    public static Task<Stream> DialAsync(IPAddress[] addresses, int port, CancellationToken cancellation) =>
-        AddressRace.RunAsync(addresses, port, DialOneAsync, cancellation);
+    public static async Task<Stream> DialAsync(IPAddress[] addresses, int port, CancellationToken cancellation)
+    {
+        try
+        {
+            return await AddressRace.RunAsync(addresses, port, DialOneAsync, cancellation);
+        }
+        catch (SocketException e) when (e.SocketErrorCode is SocketError.NetworkUnreachable or SocketError.AddressNotAvailable
+            && addresses.DistinctBy(address => address.AddressFamily).ToList() is [var only]
+            && !NodeFaultException.HasRoute(only.AddressFamily))
+        {
+            throw new UnroutedFamilyException(e.SocketErrorCode, only.AddressFamily);
+        }
+    }
 
     private static async Task<Stream> DialOneAsync(IPAddress address, int port, CancellationToken cancellation)
     {
@@ -117,7 +128,7 @@ internal sealed class EndpointConnector(
         {
             // A dual-mode socket, since an IPv4 address may be written in IPv6 notation.
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            if (FileHandleReserve.Contains(socket))
+            if (FileHandleReserve.RefusesOutbound(socket))
             {
                 throw new SocketException((int)SocketError.TooManyOpenSockets);
             }
@@ -146,4 +157,10 @@ internal sealed class EndpointConnector(
 internal sealed class BlockedAddressException(string reason, ErrorKind kind) : IOException(reason)
 {
     public ErrorKind Kind => kind;
+}
+
+/// <summary>The host has addresses of only one family, to which this node has no route.</summary>
+internal sealed class UnroutedFamilyException(SocketError error, AddressFamily family) : SocketException((int)error)
+{
+    public AddressFamily Family => family;
 }

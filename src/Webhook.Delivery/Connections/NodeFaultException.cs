@@ -37,7 +37,7 @@ internal sealed class NodeFaultException(string reason) : IOException(reason)
     }
 
     /// <summary>Whether the machine has a gateway for <paramref name="family"/>, or for any family if it is null.</summary>
-    private static bool HasRoute(AddressFamily? family)
+    public static bool HasRoute(AddressFamily? family)
     {
         try
         {

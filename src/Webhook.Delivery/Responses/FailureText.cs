@@ -35,6 +35,8 @@ internal static class FailureText
                     return fault.Message;
                 case TlsException tls:
                     return tls.Message;
+                case UnroutedFamilyException unrouted:
+                    return Describe(unrouted.Family);
                 case SocketException socket when !isSent:
                     return Describe(socket.SocketErrorCode);
                 case HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
@@ -68,6 +70,13 @@ internal static class FailureText
         SocketException { SocketErrorCode: SocketError.TryAgain } => ErrorKind.NoNameServer,
         _ => KindOf(failure.InnerException),
     };
+
+    private static string Describe(AddressFamily unrouted)
+    {
+        var (family, other) = unrouted == AddressFamily.InterNetwork ? ("IPv4", "IPv6") : ("IPv6", "IPv4");
+        return $"Host unreachable. The host has only {family} addresses, and this service has no {family} route. Give the host "
+            + $"an {other} address, or contact this service's operators.";
+    }
 
     private static string Describe(SocketError error) => error switch
     {

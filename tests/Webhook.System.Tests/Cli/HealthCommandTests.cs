@@ -36,6 +36,18 @@ public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNod
     }
 
     [Fact]
+    public async Task Redirect_error_names_the_base_URL_that_works()
+    {
+        await using var proxy = new RawEndpoint(
+            $"HTTP/1.1 308 Permanent Redirect\r\nLocation: {NodeUrl}/healthz/ready\r\nContent-Length: 0\r\n\r\n");
+
+        var (code, _, error) = await RunAsync(["--url", $"http://127.0.0.1:{proxy.Port}"]);
+
+        Assert.Equal(1, code);
+        Assert.EndsWith($"--url {NodeUrl}\n", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Node_that_is_live_but_not_ready_fails_with_the_reason()
     {
         using var node = new NodeProcess(new NodeSetup { SeedNodes = [$"127.0.0.1:{Ports.Free()}"] });

@@ -5,8 +5,8 @@ using Webhook.Harness.Databases;
 namespace Webhook.Tests.Clustering;
 
 /// <summary>
-/// Machines in network namespaces that have only IPv6, and their own hosts file. They have no route beyond the bridge that
-/// connects them to each other and to the test.
+/// Machines in network namespaces that have only IPv6, and their own hosts file. A bridge connects them to each other and
+/// to the test. Their default gateway does not exist, so nothing leaves the bridge.
 /// </summary>
 internal sealed class IPv6Network : IAsyncDisposable
 {
@@ -44,6 +44,7 @@ internal sealed class IPv6Network : IAsyncDisposable
         await IpAsync("-n", space, "addr", "add", $"{address}/64", "dev", "eth0", "nodad");
         await IpAsync("-n", space, "link", "set", "eth0", "up");
         await IpAsync("-n", space, "link", "set", "lo", "up");
+        await IpAsync("-n", space, "route", "add", "default", "via", $"{AddressOf(2)}");
         await AddNameAsync(name, address);
         string[] launcher = ["ip", "netns", "exec", space, "sh", "-c", "mount --bind $0 /etc/hosts && exec \"$@\"", HostsFile];
         return new Machine(name, address, launcher);

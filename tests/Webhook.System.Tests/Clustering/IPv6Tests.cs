@@ -148,6 +148,20 @@ public sealed class IPv6Tests : IAsyncLifetime, IDisposable
         };
     }
 
+    [Fact]
+    public async Task Endpoint_that_has_only_IPv4_is_told_that_the_service_has_no_such_route()
+    {
+        var settings = Manifest.ReadIPv6Settings();
+        settings["Webhook__Delivery__AllowedNetworks__1"] = "10.0.0.1";
+        using var node = CreatePod(0, settings);
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("customer-1", "https://10.0.0.1/hook");
+
+        using var test = await node.Api.PostAsync(new Uri("/v1/subscriptions/customer-1/test", UriKind.Relative), null);
+
+        Assert.Contains("this service has no IPv4 route", await test.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     private static async Task CreateSubscriptionsAsync(NodeProcess node, ScriptedEndpoint endpoint)
     {
         for (var i = 0; i < 10; i++)

@@ -43,7 +43,7 @@ public sealed class HostResourceTests
         await using var mail = await EximServer.StartAsync();
         using var node = new NodeProcess(new NodeSetup
         {
-            Launcher = ["prlimit", "--nofile=850:850"],
+            Launcher = ["prlimit", "--nofile=900:900"],
             Settings = [.. mail.NodeSettings, "--Webhook:Delivery:Timeout=00:05:00"],
         });
         await node.StartAsync();
@@ -65,6 +65,8 @@ public sealed class HostResourceTests
         await node.CreateSubscriptionAsync("latecomer", $"{endpoint.Url}", maxInFlight: 32);
         await SendEventsAsync(node, "latecomer", "2026-03-01 09:30:00 Europe/Berlin");
 
+        await AssertRefusesConnectionsInTimeAsync(node);
+
         respond.SetResult();
         foreach (var customer in customers.Append("latecomer"))
         {
@@ -75,7 +77,7 @@ public sealed class HostResourceTests
         }
     }
 
-    /// <summary>Other connections than deliveries can still take the last handle, and a failed load is final.</summary>
+    /// <summary>Database connections can still take the last handle, and a failed load is final.</summary>
     [Fact]
     public async Task Libraries_are_loaded_before_their_first_use()
     {
@@ -87,6 +89,28 @@ public sealed class HostResourceTests
 
         string[] libraries = ["Npgsql", "MySqlConnector", "MailKit", "jmespath.net.interop", "System.IO.Hashing"];
         Assert.All(libraries, name => Assert.Contains($"/{name}.dll", mapped, StringComparison.Ordinal));
+    }
+
+    /// <summary>A reverse proxy keeps a pool of connections open, which must not take the last handles either.</summary>
+    private static async Task AssertRefusesConnectionsInTimeAsync(NodeProcess node)
+    {
+        var pool = new List<HttpClient>();
+        try
+        {
+            await Assert.ThrowsAsync<HttpRequestException>(async () =>
+            {
+                while (pool.Count < 200)
+                {
+                    pool.Add(node.Setup.Connect());
+                    await pool[^1].GetStringAsync("/healthz/live");
+                }
+            });
+            Assert.InRange(Directory.GetFileSystemEntries($"/proc/{node.ProcessId}/fd").Length, 800, 890);
+        }
+        finally
+        {
+            pool.ForEach(client => client.Dispose());
+        }
     }
 
     /// <summary>Sends events of 32 learners, which can all be in flight together.</summary>

@@ -81,7 +81,8 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
         Assert.Matches(@"resolved +1\s+remaining +3", await RunAsync("resolve", id, "--event", "first"));
         Assert.DoesNotContain("first", await RunAsync("rejections", id, "--unresolved"), StringComparison.Ordinal);
 
-        // No rejection on the shared node is this old.
+        // This command goes by the subscription list. No rejection on the shared node is this old.
+        await Eventually.TrueAsync(() => IsListedAsync(id), "the list has the subscription");
         await RunAsync("resolve", "--all-subscriptions", "--until", "2020-01-01");
         Assert.Equal(3, CountOf(await Node.GetAsync($"/v1/subscriptions/{id}")));
         await RunAsync("resolve", id, "--all");

@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 using Webhook.Messages;
@@ -13,6 +15,8 @@ public sealed class FormatCompletenessTests
     [
         .. typeof(SubscriptionEvent).Assembly.GetTypes().Concat(typeof(Node).Assembly.GetTypes()).Where(type => !type.IsAbstract),
     ];
+
+    private static readonly Type[] Records = Array.FindAll(Types, type => type.IsAssignableTo(typeof(SubscriptionEvent)));
 
     [Fact]
     public void Every_message_with_a_reply_has_a_wire_format()
@@ -40,12 +44,21 @@ public sealed class FormatCompletenessTests
     [Fact]
     public void Every_record_has_a_stored_format()
     {
-        var records = Array.FindAll(Types, type => type.IsAssignableTo(typeof(SubscriptionEvent)));
-
-        Assert.Contains(typeof(SubscriptionPaused), records);
-        Assert.All(records, record => Assert.True(
+        Assert.Contains(typeof(SubscriptionPaused), Records);
+        Assert.All(Records, record => Assert.True(
             JournalRecords.Table.HasFormatFor(record), $"Add a format for {record.Name} to {nameof(JournalRecords)}."));
     }
+
+    [Fact]
+    public void Every_record_has_a_rule_that_applies_it() => Assert.All(Records, type =>
+    {
+        // A blank record may fail inside its rule, which then exists.
+        var blank = (SubscriptionEvent)RuntimeHelpers.GetUninitializedObject(type);
+        var failure = Record.Exception(() => SubscriptionRules.Apply(SubscriptionState.Initial, blank));
+
+        Assert.False(
+            failure is ArgumentOutOfRangeException { ParamName: "record" }, $"Apply {type.Name} in {nameof(SubscriptionRules)}.");
+    });
 
     [Fact]
     public void A_new_journal_manifest_is_not_released_as_an_unchanged_format()
@@ -56,14 +69,15 @@ public sealed class FormatCompletenessTests
         var added = JournalRecords.Table.Manifests
             .Where(manifest => !released.Contains($"journal/{manifest}", StringComparison.Ordinal))
             .ToList();
+        var version = typeof(Node).Assembly.GetName().Version!.ToString(3);
         var claims = new Dictionary<string, bool>
         {
+            ["Version has not been raised"] = Version.Parse(version) <= latest,
             ["the upgrade steps say that no stored format changes"] =
                 SectionSays("docs/upgrading.md", "Steps for each version", "no stored format"),
             ["the rollback steps say that any feature can be used"] =
                 SectionSays("docs/upgrading.md", "Roll back", "whichever features"),
-            ["the changelog says that no stored format changes"] =
-                SectionSays("CHANGELOG.md", typeof(Node).Assembly.GetName().Version!.ToString(3), "no stored format"),
+            ["the changelog says that no stored format changes"] = SectionSays("CHANGELOG.md", version, "no stored format"),
         };
 
         Assert.All(claims, claim => Assert.False(
@@ -79,7 +93,6 @@ public sealed class FormatCompletenessTests
         Assert.True(ClusterRecords.Table.HasFormatFor(type), $"Add a format for {type.Name} to {nameof(SubscriptionMessages)}.");
 
     private static bool SectionSays(string page, string title, string words) =>
-        Repository.Read(page).Split("\n## ")
-            .Single(section => section.StartsWith(title, StringComparison.Ordinal))
+        Assert.Single(Repository.Read(page).Split("\n## "), section => section.StartsWith(title, StringComparison.Ordinal))
             .Contains(words, StringComparison.Ordinal);
 }

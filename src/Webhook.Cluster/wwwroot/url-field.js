@@ -79,17 +79,6 @@ customElements.define('url-field', class extends HTMLElement {
 
 addEventListener('popstate', () => { for (const field of fields) field.read(true); });
 
-// A dropdown closes like a menu.
-const closeDropdown = ({ type, key, target }) => {
-  const dropdown = document.querySelector('.dropdown[open]');
-  if (!dropdown) return;
-  const isInside = dropdown.contains(target);
-  if (isInside && key !== 'Escape' && !(type === 'click' && target.closest('a'))) return;
-  dropdown.open = false;
-  if (isInside) dropdown.querySelector('summary').focus();
-};
-for (const type of ['click', 'keyup']) addEventListener(type, closeDropdown);
-
 // Captures the click before Blazor's router, which ignores a click whose default is prevented.
 addEventListener('click', event => {
   const link = event.target.closest('a[href]');

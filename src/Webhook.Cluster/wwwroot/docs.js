@@ -1,5 +1,5 @@
 // Collapse the table of contents on narrow screens.
-document.querySelector('.docs nav details').open = matchMedia('(min-width: 901px)').matches;
+document.querySelector('.docs nav details').open = matchMedia('(width > 56.25em)').matches;
 
 // The subsections of "Sample receivers" become language tabs. The selected language is remembered.
 const headings = [];

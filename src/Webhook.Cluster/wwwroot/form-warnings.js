@@ -33,12 +33,24 @@
   new MutationObserver(() => {
     if (warnings[0] === shown) return;
     // The footer's buttons can have the focus only once the question is gone.
-    if (shown?.matches('.discard') && !shown.isConnected) control?.focus({ preventScroll: true });
+    if (shown?.matches('.discard') && !shown.isConnected) {
+      control?.focus({ preventScroll: true });
+      control?.scrollIntoView({ block: 'nearest' });
+    }
+
     shown = warnings[0];
     if (!shown) return;
     // A warning takes its space from the bottom of the form, which may be where the user was typing or a new secret is shown.
     const place = shown.closest('.mud-dialog').querySelector('.new-secret') ?? field?.closest('.mud-input-control') ?? field;
     // A text area can be taller than the remaining space, and its text is at the top.
     place?.scrollIntoView({ block: place.querySelector('textarea') ? 'start' : 'center' });
+  }).observe(document.body, { subtree: true, childList: true });
+
+  // In a low window, the footer scrolls with the form. Its new message then matters more than the user's place.
+  new MutationObserver(changes => {
+    const message = changes.flatMap(change => [...change.addedNodes])
+      .find(node => node instanceof Element && node.matches('.mud-dialog-actions > .mud-alert'));
+    message?.scrollIntoView({ block: 'nearest' });
+    message?.querySelector('[data-autofocus]')?.scrollIntoView({ block: 'nearest' });
   }).observe(document.body, { subtree: true, childList: true });
 })();

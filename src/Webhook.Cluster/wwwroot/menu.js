@@ -57,6 +57,7 @@
     } else {
       current = items.at(next);
       current.focus();
+      current.scrollIntoView({ block: 'nearest' });
     }
   }, true);
 })();

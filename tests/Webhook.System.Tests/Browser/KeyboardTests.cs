@@ -17,10 +17,13 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
 
     private ILocator Dialogs => Window.Page.GetByRole(AriaRole.Dialog);
 
-    [Fact]
-    public async Task In_every_dialog_Tab_reaches_each_control_and_Escape_returns_to_the_opener()
+    [Theory]
+    [InlineData(BrowserWindow.Desk, 900)]
+    [InlineData(BrowserWindow.ZoomedWidth, BrowserWindow.ZoomedHeight)]
+    public async Task In_every_dialog_Tab_reaches_and_shows_each_control_and_Escape_returns_to_the_opener(int width, int height)
     {
-        const string id = "keyboard-1";
+        var id = $"keyboard-1-{width}";
+        await Window.Page.SetViewportSizeAsync(width, height);
         await Customers.CreateAsync(id, Endpoint.UrlOf("strict"), events: 3);
         await Customers.SendAsync(id, "unknown-1", new User("7", "Ann Archer", "ann@example.com"));
         await Customers.SendAsync(id, "unknown-2", new User("8", "Ben Baker", "ben@example.com"));
@@ -157,7 +160,7 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
         await dialog.And(Window.Page.Locator(":focus-within")).WaitForAsync();
         if (component == Confirmation)
         {
-            await Expect(dialog.GetByRole(AriaRole.Button).First).ToBeFocusedAsync();
+            await AssertFocusIsShownAsync(dialog.GetByRole(AriaRole.Button).First);
             await Expect(dialog.GetByRole(AriaRole.Button).First).ToHaveTextAsync(new Regex(@"^(Cancel|Keep .*)$"));
             await Expect(dialog).ToHaveAccessibleDescriptionAsync(await dialog.Locator("p").InnerTextAsync());
         }
@@ -170,8 +173,12 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
         await PressAsync("Escape");
         if (asks)
         {
-            await Expect(Button("Keep editing")).ToBeFocusedAsync();
+            await AssertFocusIsShownAsync(Button("Keep editing"));
             await TabWalk.AssertCompleteAsync(Window.Page, $"{button}, while it asks");
+            await Button("Keep editing").PressAsync("Enter");
+            await Expect(Button("Keep editing")).ToHaveCountAsync(0);
+            await Expect(dialog.Locator(":focus")).ToBeInViewportAsync();
+            await PressAsync("Escape");
             await Button("Discard").PressAsync("Enter");
         }
 
@@ -184,13 +191,20 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
     private async Task ChooseAsync(string item)
     {
         var items = Window.Page.GetByRole(AriaRole.Menuitem);
-        await Expect(items.First).ToBeFocusedAsync();
+        await AssertFocusIsShownAsync(items.First);
         foreach (var _ in (await items.AllInnerTextsAsync()).TakeWhile(text => text != item))
         {
             await PressAsync("ArrowDown");
         }
 
+        await AssertFocusIsShownAsync(Window.By(AriaRole.Menuitem, item));
         await PressAsync("Enter");
+    }
+
+    private static async Task AssertFocusIsShownAsync(ILocator control)
+    {
+        await Expect(control).ToBeFocusedAsync();
+        await Expect(control).ToBeInViewportAsync(new() { Ratio = 0.9f });
     }
 
     private async Task EnterSecretAsync()

@@ -15,18 +15,26 @@ internal static class TabWalk
           const isVisible = element => hasArea(element) && element.checkVisibility({ visibilityProperty: true });
           const controls = [...dialog.querySelectorAll('a[href], button, input, select, textarea, summary, [tabindex="0"]')]
             .filter(control => isVisible(control) && !control.matches(':disabled, [type=radio]:not(:checked)'));
-          window.walk = { dialog, isVisible, controls, stops: [] };
+          // Of a text area, browsers show only the line with the caret. Other controls can be taller than the window.
+          const isInSight = control => {
+            const { left, top, bottom, width, height } = control.getClientRects()[0];
+            const isInFront = y => control.contains(document.elementFromPoint(left + width / 2, y));
+            const rows = [top + 4, top + height / 2, bottom - 4];
+            return control.matches('textarea') || height > innerHeight / 2 ? rows.some(isInFront) : rows.every(isInFront);
+          };
+          window.walk = { dialog, isVisible, isInSight, controls, stops: [] };
         }
         """;
 
     /// <summary>Returns what is wrong, "" once the focus has come round, or null to go on.</summary>
     private const string Step = """
         () => {
-          const { dialog, isVisible, controls, stops } = walk;
+          const { dialog, isVisible, isInSight, controls, stops } = walk;
           const focused = document.activeElement;
           const describe = element => element.outerHTML.slice(0, 200);
           if (!dialog.contains(focused)) return `left the dialog for ${describe(focused)}`;
           if (!isVisible(focused)) return `rests on the invisible ${describe(focused)}`;
+          if (!isInSight(focused)) return `rests on the covered or clipped ${describe(focused)}`;
           if (focused.matches('[type=radio]:not(:checked)')) return `rests on the unselected ${describe(focused)}`;
           // A date field takes several presses.
           if (focused !== stops.at(-1)) stops.push(focused);
@@ -35,7 +43,7 @@ internal static class TabWalk
         }
         """;
 
-    /// <summary>Fails unless Tab and Shift+Tab each reach every control, rest on nothing invisible, and come round.</summary>
+    /// <summary>Fails unless Tab and Shift+Tab each reach every control, rest on nothing out of sight, and come round.</summary>
     public static async Task AssertCompleteAsync(IPage page, string dialog)
     {
         foreach (var key in new[] { "Tab", "Shift+Tab" })

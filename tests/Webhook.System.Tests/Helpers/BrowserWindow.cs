@@ -13,6 +13,12 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <summary>Width of a desk's screen.</summary>
     public const int Desk = 1440;
 
+    /// <summary>What remains of a window of 1280 by 900 pixels at 400 % zoom.</summary>
+    public const int ZoomedWidth = 320;
+
+    /// <inheritdoc cref="ZoomedWidth" />
+    public const int ZoomedHeight = 225;
+
     /// <summary>All windows share it.</summary>
     private static readonly SemaphoreSlim Clipboard = new(1);
 

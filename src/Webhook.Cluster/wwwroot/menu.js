@@ -2,7 +2,7 @@
 // screen, and Enter would choose the item that the server believes to have the focus.
 (() => {
   const menuAt = element => element.closest('.mud-popover')?.querySelector('[role=menu]');
-  const itemsOf = menu => [...menu.querySelectorAll('[role=menuitem]')];
+  const itemsOf = menu => [...menu.querySelectorAll('[role^=menuitem]')];
 
   let current;
   // The menu that the user has left, which the server closes a round trip later.
@@ -10,7 +10,7 @@
   // The button of a dismissed menu. MudBlazor focuses it once the menu is closed, when the user may have moved on.
   let dismissed;
 
-  // Whichever part of a menu MudBlazor focuses, the focus goes to the user's item, or else to the first.
+  // Whichever part of a menu MudBlazor focuses, the focus goes to the user's item, or else to the checked or the first item.
   const focus = HTMLElement.prototype.focus;
   HTMLElement.prototype.focus = function (options) {
     const menu = menuAt(this);
@@ -19,7 +19,7 @@
     } else if (!menu) {
       focus.call(this, options);
     } else if (menu !== closing) {
-      if (!menu.contains(current)) [current] = itemsOf(menu);
+      if (!menu.contains(current)) current = menu.querySelector('[aria-checked=true]') ?? itemsOf(menu)[0];
       focus.call(current, { preventScroll: true });
     }
   };
@@ -33,7 +33,7 @@
   };
 
   addEventListener('click', ({ target }) => {
-    if (target.closest('[role=menuitem][aria-disabled=false]')) returnToButton(menuAt(target));
+    if (target.closest('[role^=menuitem][aria-disabled=false]')) returnToButton(menuAt(target));
     else if (target.closest('[aria-haspopup=menu]')) closing = undefined;
   }, true);
 

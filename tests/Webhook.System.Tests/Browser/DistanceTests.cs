@@ -262,7 +262,7 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
         await Customers.CreateAsync("distant-10", url);
         await OpenAsync("distant-10");
         await Button("Theme").PressAsync("Enter");
-        await Expect(Window.By(AriaRole.Menuitem, "System")).ToBeFocusedAsync();
+        await Expect(Window.By(AriaRole.Menuitemradio, "System")).ToBeFocusedAsync();
         await Link.StallAsync(async () =>
         {
             await PressAsync("Escape");

@@ -20,10 +20,13 @@
   }).observe(document.body, { subtree: true, childList: true });
 
   // On the page, notices stay at the top of the window. The browser must scroll a focused control clear of them.
+  // The margin is for the focus ring, and for a button's border, which Chromium leaves out when it scrolls.
+  const MARGIN = 8;
   const sizes = new ResizeObserver(([{ target }]) => {
-    document.documentElement.style.scrollPaddingTop = `${target.offsetHeight}px`;
+    const clearance = target.offsetHeight + MARGIN;
+    document.documentElement.style.scrollPaddingTop = `${clearance}px`;
     const focused = document.activeElement;
-    const isCovered = focused.getBoundingClientRect().top < target.offsetHeight && !target.contains(focused);
+    const isCovered = focused.getBoundingClientRect().top < clearance && !target.contains(focused);
     if (target.offsetHeight > 0 && isCovered && focused.tabIndex >= 0) focused.scrollIntoView({ block: 'nearest' });
   });
   new MutationObserver(() => {

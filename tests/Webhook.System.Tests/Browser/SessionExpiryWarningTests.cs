@@ -10,6 +10,19 @@ namespace Webhook.Tests.Browser;
 [Collection(nameof(Browsers))]
 public sealed class SessionExpiryWarningTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
+    /// <summary>Returns null if the control and its focus ring are clear. The skip link is in front of the warning.</summary>
+    private const string DescribeCoveredControl = """
+        () => {
+          const focused = document.activeElement;
+          // The brand is at the very top of the page, where its ring has no room even without the warning.
+          const ring = focused.matches('.brand') ? 0 : 4;
+          const { bottom } = document.querySelector('.session-end').getBoundingClientRect();
+          const overlap = bottom - (focused.getBoundingClientRect().top - ring);
+          if (overlap < 1 || focused.matches('.skip')) return null;
+          return `The warning covers ${overlap} px of the focus ring and ${focused.outerHTML.slice(0, 200)}`;
+        }
+        """;
+
     /// <summary>The warning appears five minutes before the end, which leaves time to get into position.</summary>
     private static readonly TimeSpan ShortlyBeforeWarning = TimeSpan.FromMinutes(5) + TimeSpan.FromSeconds(4);
 
@@ -53,16 +66,30 @@ public sealed class SessionExpiryWarningTests(DashboardCluster cluster, Chromium
         await Window.By(AriaRole.Button, "Show event lesson-1").FocusAsync();
         while (!await StaySignedIn.EvaluateAsync<bool>("button => button === document.activeElement"))
         {
-            Assert.True(await Window.Page.EvaluateAsync<bool>("""
-                () => document.activeElement.matches('.skip')
-                  || document.activeElement.getBoundingClientRect().top >= document.querySelector('.session-end').offsetHeight - 1
-                """));
+            var covered = await Window.Page.EvaluateAsync<string?>(DescribeCoveredControl);
+            Assert.True(covered is null, covered);
             await Window.Page.Keyboard.PressAsync("Shift+Tab");
         }
 
         await Window.SaysAsync("expires in 4 minutes");
         await Window.OpenDialogAsync("Send test");
         Assert.DoesNotContain("expires", await listener.HearAsync("Test delivered"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task At_400_percent_zoom_the_warning_stays_in_view_in_a_dialog_and_hides_no_focused_control()
+    {
+        await Customers.CreateAsync("expiring-3", Endpoint.UrlOf("well"));
+        await Window.Page.SetViewportSizeAsync(BrowserWindow.ZoomedWidth, BrowserWindow.ZoomedHeight);
+        await Window.OpenPortalAsync(await Customers.LinkAsync("expiring-3"));
+        await ShortenSessionAsync(TimeSpan.FromMinutes(4));
+        await Window.SaysAsync("expires in");
+        await Window.OpenDialogAsync("Settings");
+
+        await TabWalk.AssertCompleteAsync(Window.Page, "Settings");
+
+        await Window.By(AriaRole.Button, "Save").FocusAsync();
+        await Expect(StaySignedIn).ToBeInViewportAsync(new() { Ratio = 0.9f });
     }
 
     /// <summary>Rewrites the session's cookie as if most of its hour had passed, and reloads the page.</summary>

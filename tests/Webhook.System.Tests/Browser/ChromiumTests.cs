@@ -1,3 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using Microsoft.Playwright;
+
 namespace Webhook.Tests.Browser;
 
 /// <summary>Verifies that the page checks used by the other browser tests can actually fail.</summary>
@@ -21,5 +25,21 @@ public sealed class ChromiumTests(Chromium chromium) : IClassFixture<Chromium>
         Assert.ThrowsAny<Xunit.Sdk.XunitException>(window.AssertQuiet);
         await Assert.ThrowsAsync<TimeoutException>(() => window.AssertNoSidewaysScrollAsync(seconds: 1));
         await Assert.ThrowsAnyAsync<Xunit.Sdk.XunitException>(window.AssertAccessibleAsync);
+    }
+
+    [Fact]
+    public async Task A_window_that_never_closes_does_not_hold_up_the_run()
+    {
+        await using var window = await chromium.OpenAsync(new Uri("http://127.0.0.1"));
+        var stuck = new BrowserWindow(DispatchProxy.Create<IBrowserContext, StuckContext>(), window.Page);
+
+        await stuck.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
+    }
+
+    [SuppressMessage("Performance", "CA1852", Justification = "DispatchProxy derives a class from this one.")]
+    private class StuckContext : DispatchProxy
+    {
+        protected override object Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            new ValueTask(new TaskCompletionSource().Task);
     }
 }

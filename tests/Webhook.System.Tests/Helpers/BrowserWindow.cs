@@ -19,6 +19,8 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <inheritdoc cref="ZoomedWidth" />
     public const int ZoomedHeight = 225;
 
+    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(15);
+
     /// <summary>All windows share it.</summary>
     private static readonly SemaphoreSlim Clipboard = new(1);
 
@@ -172,7 +174,18 @@ public sealed class BrowserWindow : IAsyncDisposable
         }
     }
 
-    public async ValueTask DisposeAsync() => await _context.DisposeAsync();
+    /// <summary>Playwright has no timeout for closing, and can wait forever. An abandoned window ends with the browser.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        try
+        {
+            await _context.DisposeAsync().AsTask().WaitAsync(CloseTimeout);
+        }
+        catch (TimeoutException)
+        {
+            await Console.Error.WriteLineAsync($"The browser did not close {Page.Url}; continuing with that window open");
+        }
+    }
 
     private void Keep(bool isFault, string text)
     {

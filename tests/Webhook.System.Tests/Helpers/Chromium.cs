@@ -7,6 +7,9 @@ public sealed class Chromium : IAsyncLifetime
 {
     private const int TimeoutMilliseconds = 30_000;
 
+    /// <summary>Limits opening a window, for which Playwright has no timeout.</summary>
+    private static readonly TimeSpan OpenTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>The first is the same engine without tabs and toolbars, and opens a window for far less processor time.</summary>
     private static readonly string[] Programs = ["chromium-headless-shell", "chromium"];
 
@@ -19,7 +22,10 @@ public sealed class Chromium : IAsyncLifetime
     public Task DisposeAsync() => Task.CompletedTask;
 
     /// <summary>A window of its own, without cookies, at the node at <paramref name="url"/>.</summary>
-    public async Task<BrowserWindow> OpenAsync(Uri url, int width = BrowserWindow.Desk, ColorScheme theme = ColorScheme.Light)
+    public Task<BrowserWindow> OpenAsync(Uri url, int width = BrowserWindow.Desk, ColorScheme theme = ColorScheme.Light) =>
+        CreateWindowAsync(url, width, theme).WaitAsync(OpenTimeout);
+
+    private async Task<BrowserWindow> CreateWindowAsync(Uri url, int width, ColorScheme theme)
     {
         var context = await _browser.NewContextAsync(new BrowserNewContextOptions
         {
@@ -32,6 +38,7 @@ public sealed class Chromium : IAsyncLifetime
         context.SetDefaultTimeout(TimeoutMilliseconds);
         return new BrowserWindow(context, await context.NewPageAsync());
     }
+
     private static async Task<Running> StartAsync()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);

@@ -5,8 +5,8 @@
   // Screen readers must have noticed the region and any change of the focus, and the user must have stopped typing.
   const DELAY = 400;
   const TYPING_DELAY = 800;
-  // An old message would be read again as part of the page.
-  const LIFETIME = 3000;
+  // An old message would be read again as part of the page. But a stalled Firefox never reports a message that is already gone.
+  const LIFETIME = 7000;
 
   const region = Object.assign(document.createElement('div'), { id: 'announcements', className: 'unseen' });
   region.setAttribute('aria-live', 'polite');

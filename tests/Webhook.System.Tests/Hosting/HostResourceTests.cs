@@ -18,9 +18,15 @@ public sealed class HostResourceTests
         using var folder = new TempFolder();
         await File.WriteAllTextAsync(folder.File, "0-63\n");
         const string ShowCores = "for f in online possible; do mount --bind $0 /sys/devices/system/cpu/$f; done; exec \"$@\"";
-        var environment = new Dictionary<string, string> { ["DOTNET_PROCESSOR_COUNT"] = "64", ["DOTNET_GCHeapCount"] = heapCount };
-        using var node = new NodeProcess(
-            new NodeSetup { Launcher = [.. Linux.Unshare, "--mount", "sh", "-ec", ShowCores, folder.File], Environment = environment });
+        using var node = new NodeProcess(new NodeSetup
+        {
+            Launcher = [.. Linux.Unshare, "--mount", "sh", "-ec", ShowCores, folder.File],
+            Environment = new Dictionary<string, string>
+            {
+                ["DOTNET_PROCESSOR_COUNT"] = "64",
+                ["DOTNET_GCHeapCount"] = heapCount,
+            },
+        });
 
         await node.StartAsync();
 

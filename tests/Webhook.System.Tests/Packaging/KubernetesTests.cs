@@ -27,7 +27,9 @@ public sealed class KubernetesTests : IDisposable
         for (var ordinal = 0; ordinal < Nodes.Spec.Replicas; ordinal++)
         {
             var options = NodeEnvironment.OptionsOf(Manifest.EnvironmentOf($"{Nodes.Metadata.Name}-{ordinal}", _folder.Path));
-            Assert.Equal($"webhook-{ordinal}.{Nodes.Spec.ServiceName}.{Manifest.Namespace}.svc.cluster.local", options.Remoting.PublicHostName);
+            Assert.Equal(
+                $"webhook-{ordinal}.{Nodes.Spec.ServiceName}.{Manifest.Namespace}.svc.cluster.local",
+                options.Remoting.PublicHostName);
             Assert.Equal(Nodes.Spec.Replicas, options.Cluster.SeedNodes.Length);
             Assert.Equal(
                 $"akka.ssl.tcp://{NetworkSetup.SystemName}@{options.Remoting.PublicHostName}:{options.Remoting.Port}", options.Cluster.SeedNodes[ordinal]);

@@ -1,4 +1,7 @@
+using Microsoft.AspNetCore.Components;
+using Microsoft.AspNetCore.Components.HtmlRendering.Infrastructure;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
@@ -17,16 +20,21 @@ public sealed class UnreadableSettingsTests(SharedNode shared) : IClassFixture<S
         var working = shared.Node.Services.GetRequiredService<SubscriptionOperations>();
         var failingReads = ActivatorUtilities.CreateInstance<SubscriptionOperations>(
             shared.Node.Services, UnansweredClient.Create<GetSubscription>(shared.Node));
-        using var editor = new Editor((await working.ReadAsync(Callers.Staff(ApiRole.Operator), id)).Value!.View);
+        var editor = new Editor((await working.ReadAsync(Callers.Staff(ApiRole.Operator), id)).Value!.View);
         editor.Form.Transformation = "user";
+        await using var renderer = new StaticHtmlRenderer(shared.Node.Services, NullLoggerFactory.Instance);
+        await renderer.Dispatcher.InvokeAsync(() => renderer.BeginRenderingComponent(editor, ParameterView.Empty));
 
         // A dialog stays open unless its save returns a result.
-        Assert.Null(await editor.SaveThroughAsync(failingReads));
+        Assert.Null(await SaveAsync(failingReads));
 
         Assert.Equal(CommandError.Unavailable, editor.Rejection?.Reason);
         Assert.False((await shared.Node.GetAsync($"/v1/subscriptions/{id}")).TryGetProperty("transformation", out _));
-        Assert.Equal("user", (await editor.SaveThroughAsync(working))?.View.Transformation);
+        Assert.Equal("user", (await SaveAsync(working))?.View.Transformation);
         Assert.Null(editor.Rejection);
+
+        Task<SettingsSaved?> SaveAsync(SubscriptionOperations operations) =>
+            renderer.Dispatcher.InvokeAsync(() => editor.SaveThroughAsync(operations));
     }
 
     /// <summary>The settings dialog without its markup.</summary>

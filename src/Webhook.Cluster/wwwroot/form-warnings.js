@@ -47,9 +47,10 @@
   }).observe(document.body, { subtree: true, childList: true });
 
   // In a low window, the footer scrolls with the form. Its new message then matters more than the user's place.
+  // So does a page's refusal, which can be far from its button.
   new MutationObserver(changes => {
     const message = changes.flatMap(change => [...change.addedNodes])
-      .find(node => node instanceof Element && node.matches('.mud-dialog-actions > .mud-alert'));
+      .find(node => node instanceof Element && node.matches('.mud-dialog-actions > .mud-alert, [data-reveal]'));
     message?.scrollIntoView({ block: 'nearest' });
     message?.querySelector('[data-autofocus]')?.scrollIntoView({ block: 'nearest' });
   }).observe(document.body, { subtree: true, childList: true });

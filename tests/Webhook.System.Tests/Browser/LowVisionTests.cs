@@ -63,6 +63,17 @@ public sealed class LowVisionTests(DashboardCluster cluster, Chromium chromium) 
     }
 
     [Fact]
+    public async Task At_400_percent_zoom_all_events_on_a_page_can_be_selected_together()
+    {
+        await Window.Page.SetViewportSizeAsync(BrowserWindow.ZoomedWidth, BrowserWindow.ZoomedHeight);
+        await OpenPortalAsync("vision-select");
+
+        await Window.By(AriaRole.Checkbox, "Select all on this page").CheckAsync();
+
+        await Window.By(AriaRole.Button, "Replay 1 event").WaitForAsync();
+    }
+
+    [Fact]
     public async Task With_a_default_font_of_32_pixels_the_list_shows_whole_ids()
     {
         await Customers.CreateAsync("vision-large-font", Endpoint.UrlOf("well"));

@@ -134,6 +134,41 @@ public sealed class StalePageTests(DashboardCluster cluster, Chromium chromium) 
     }
 
     [Fact]
+    public async Task At_400_percent_zoom_a_refusal_is_scrolled_into_view()
+    {
+        await CreateAsync("fails", events: 1);
+        await WaitForSuspensionAsync();
+        await FreezeAsync();
+        await Window.Page.SetViewportSizeAsync(BrowserWindow.ZoomedWidth, BrowserWindow.ZoomedHeight);
+        await PostAsync("pause");
+
+        await PressAsync("Retry now");
+
+        // The page catches up, which changes its layout.
+        await Window.By(AriaRole.Button, "Resume").WaitForAsync();
+        var refusal = Window.Page.Locator(".mud-alert", new() { HasText = "stays paused" });
+        await Expect(refusal).ToBeInViewportAsync(new() { Ratio = 0.5f });
+    }
+
+    [Fact]
+    public async Task A_bulk_action_says_how_many_subscriptions_no_longer_matched()
+    {
+        await CreateAsync("well");
+        await Window.GoAsync($"/subscriptions?search={_id}&phase=Idle");
+        await Window.OpenMenuAsync("Bulk actions");
+        await Window.Text("Pause all …").ClickAsync();
+        await Window.By(AriaRole.Button, "Pause 1 subscription").WaitForAsync();
+        await CancelAsync();
+        await Eventually.TrueAsync(
+            async () => !(await Cluster.Nodes[0].Api.GetStringAsync($"/v1/subscriptions?search={_id}&phase=Idle")).Contains(_id),
+            "the list has the cancellation");
+
+        await PressAsync("Pause 1 subscription");
+
+        await Window.SaysAsync("1 subscription no longer matched");
+    }
+
+    [Fact]
     public async Task Delivering_after_a_test_keeps_a_colleagues_pause()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.WebhookId == "lesson-1" ? 503 : 200);

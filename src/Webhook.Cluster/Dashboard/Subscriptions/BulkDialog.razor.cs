@@ -64,9 +64,14 @@ public sealed partial class BulkDialog
             (false, true) => "Stopping. ",
             (true, true) => "Stopped. ",
             (true, false) => "Finished. ",
-        } + $"{DisplayText.Format(_run!.Done)} of {DisplayText.Format(_total ?? 0)} updated.";
+        } + $"{DisplayText.Format(_run!.Done)} of {DisplayText.Format(Math.Max(_total ?? 0, Handled))} updated.";
 
-    private double Percent => _total is > 0 and var total ? Math.Min(100, 100.0 * (_run!.Done + _run.Rejected) / total) : 100;
+    private int Handled => _run!.Done + _run.Rejected;
+
+    /// <summary>How many of the counted subscriptions a complete run did not find.</summary>
+    private int Unmatched => _ended && !_isStopped && _error is null ? (_total ?? 0) - Handled : 0;
+
+    private double Percent => _total is > 0 and var total ? Math.Min(100, 100.0 * Handled / total) : 100;
 
     /// <inheritdoc />
     protected override async Task OnInitializedAsync()

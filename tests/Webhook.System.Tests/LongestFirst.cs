@@ -29,6 +29,9 @@ internal sealed class LongestFirst(
     /// <summary>These run first, while little else runs in this process.</summary>
     private static readonly string[] Undisturbed = [nameof(Clustering.SplitBrainTests)];
 
+    /// <summary>This runner ignores a collection's <c>DisableParallelization</c>, so it runs these last, and alone.</summary>
+    private static readonly string[] Alone = [nameof(WholeProcess)];
+
     /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>
     private static readonly string[] Longest =
     [
@@ -57,7 +60,8 @@ internal sealed class LongestFirst(
     {
         var summary = new RunSummary();
         var all = OrderTestCollections();
-        var rest = new ConcurrentQueue<Collection>(Named(Longest).Union(all).Except(Named([.. UnderTraffic, .. Undisturbed])));
+        var rest = new ConcurrentQueue<Collection>(
+            Named(Longest).Union(all).Except(Named([.. UnderTraffic, .. Undisturbed, .. Alone])));
         var undisturbed = Task.WhenAll(Named(Undisturbed).Select(collection => RunAsync(new([collection]))));
         var underTraffic = RunAsync(new(Named(UnderTraffic)));
         // Most tests wait more than they compute.
@@ -68,6 +72,7 @@ internal sealed class LongestFirst(
             await before;
             await RunAsync(rest);
         }));
+        await RunAsync(new(Named(Alone)));
         return summary;
 
         IEnumerable<Collection> Named(string[] names) =>

@@ -35,11 +35,13 @@ public sealed class LinkRevocations(Database database, TimeProvider clock) : IDi
     /// Returns the revocation count of <paramref name="subscription"/>, cached briefly. Falls back to the cached count while the
     /// database is unavailable.
     /// </summary>
+    /// <param name="subscription">The subscription's id.</param>
+    /// <param name="known">A count that was read before, possibly by another node. A lower cached count is stale.</param>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable and no count is cached.</exception>
-    public async Task<int> CountAsync(string subscription)
+    public async Task<int> CountAsync(string subscription, int known = 0)
     {
         var cached = _cache.Get<CachedCount>(subscription);
-        if (cached is not null && clock.GetElapsedTime(cached.At) < RefreshInterval)
+        if (cached is not null && cached.Count >= known && clock.GetElapsedTime(cached.At) < RefreshInterval)
         {
             return cached.Count;
         }

@@ -101,6 +101,18 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
+    public async Task Link_issued_right_after_a_revocation_on_another_node_works_immediately()
+    {
+        var old = Customer("customer-1");
+        Assert.Single(await LiveAsync(old));
+        using var elsewhere = new LinkRevocations(_folder.OpenDatabase(), _clock);
+        await elsewhere.RevokeAsync("customer-1", default);
+        var issued = Customer("customer-1", revocations: 1);
+
+        Assert.Equal([Session.GetId(issued)], (await LiveAsync(issued, old)).Select(Session.GetId));
+    }
+
+    [Fact]
     public void Customer_session_is_extended_to_an_hour_from_now()
     {
         var later = _clock.GetUtcNow().AddMinutes(10);

@@ -70,7 +70,7 @@ internal sealed class SessionValidator(
     {
         try
         {
-            return await revocations.CountAsync(link.SubscriptionId) == link.Revocations;
+            return await revocations.CountAsync(link.SubscriptionId, known: link.Revocations) == link.Revocations;
         }
         catch (Exception e) when (Database.IsFault(e))
         {

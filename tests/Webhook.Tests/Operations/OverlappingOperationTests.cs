@@ -178,6 +178,22 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
         Assert.Equal(expected == Phase.Paused, rejection is not null);
     }
 
+    [Theory]
+    [InlineData("replay", "parked")]
+    [InlineData("resolve", "resolved")]
+    public async Task A_bulk_action_that_finds_nothing_left_to_do_is_no_update(string name, string keyWord)
+    {
+        await CreateAsync();
+        var context = new BulkContext(
+            Get<SubscriptionOperations>(), Get<EventOperations>(), Get<RejectionOperations>(), Operator,
+            new SubscriptionListFilter(), DateTimeOffset.UtcNow);
+
+        var rejection = await BulkAction.All.Single(action => action.Name == name).Apply(context, _id, default);
+
+        Assert.Equal(CommandError.Conflict, rejection?.Reason);
+        Assert.Contains(keyWord, rejection?.Detail, StringComparison.Ordinal);
+    }
+
     private async Task<SubscriptionView> CreateAsync()
     {
         await _node.CreateAsync(_id, Url);

@@ -29,7 +29,11 @@ public sealed record BulkAction(
             "replay", "Replay", "Each subscription's parked events are added to the end of its queue and delivered again.",
             filter => filter with { WithParked = true })
         {
-            Apply = async (c, id, stop) => (await c.Events.ReplayParkedAsync(c.Caller, id, stop)).Rejection,
+            Apply = async (c, id, stop) => await c.Events.ReplayParkedAsync(c.Caller, id, stop) switch
+            {
+                { Value.Queued: 0 } => Unchanged("No parked events are left to replay."),
+                var result => result.Rejection,
+            },
         },
         new(
             "resolve", "Resolve",
@@ -37,7 +41,11 @@ public sealed record BulkAction(
             filter => filter with { Rejected = true })
         {
             MenuText = "Resolve all rejections",
-            Apply = async (c, id, stop) => (await c.Rejections.ResolveAsync(c.Caller, id, null, c.OpenedAt, stop)).Rejection,
+            Apply = async (c, id, stop) => await c.Rejections.ResolveAsync(c.Caller, id, null, c.OpenedAt, stop) switch
+            {
+                { Value.Resolved: 0 } => Unchanged("Already resolved, or rejected again since this dialog opened."),
+                var result => result.Rejection,
+            },
         },
     ];
 
@@ -45,6 +53,8 @@ public sealed record BulkAction(
 
     /// <summary>Applies the action to one subscription, and returns the rejection if there is one.</summary>
     internal Change Apply { get; private init; } = null!;
+
+    private static CommandRejected Unchanged(string reason) => new(CommandError.Conflict, null, reason);
 }
 
 /// <summary>What a bulk action works with. <paramref name="OpenedAt"/> is when its dialog was opened.</summary>

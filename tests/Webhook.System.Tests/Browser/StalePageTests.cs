@@ -1,5 +1,6 @@
 using System.Net.Http.Json;
 using Microsoft.Playwright;
+using Webhook.Messages;
 using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
@@ -241,6 +242,55 @@ public sealed class StalePageTests(DashboardCluster cluster, Chromium chromium) 
         await Expect(Window.By(AriaRole.Button, "Replay parked")).ToHaveCountAsync(0);
     }
 
+    [Fact]
+    public async Task Resolving_says_that_no_rejection_is_left()
+    {
+        await CreateAsync("well");
+        await Assert.ThrowsAsync<HttpRequestException>(() => Customers.SendAsync(_id, "invalid.id"));
+        await Window.OpenTabAsync("Rejections");
+        await Window.By(AriaRole.Button, "Mark all as resolved …").WaitForAsync();
+        await FreezeAsync();
+        await PostAsync("rejections/resolve", new { all = true });
+
+        await PressAsync("Mark all as resolved …");
+
+        await AssertRefusedAsync("No unresolved rejections");
+    }
+
+    [Fact]
+    public async Task Replay_filtered_says_that_none_is_left()
+    {
+        await CreateAsync("well");
+        await ChangeAsync(new { filter = "lesson.id == 'wrong'" });
+        await Customers.SendAsync(_id, "missed-1");
+        await ChangeAsync(new { filter = "" });
+        await Window.By(AriaRole.Button, "Replay filtered").WaitForAsync();
+        await FreezeAsync();
+        await PostAsync("replay", new { events = new List<string> { "missed-1" } });
+
+        await PressAsync("Replay filtered");
+
+        await AssertRefusedAsync("No filtered events");
+    }
+
+    [Fact]
+    public async Task Editing_the_transformation_says_that_no_refused_event_is_left()
+    {
+        await CreateAsync("strict", events: 3);
+        await Customers.SendAsync(_id, "unknown-1", new User("7", "Ann Archer", "ann@example.com"));
+        await Customers.SendAsync(_id, "unknown-2", new User("8", "Ben Baker", "ben@example.com"));
+        await Customers.SendAsync(_id, "known-4");
+        await Customers.UntilAsync(_id, view => view.GetProperty("parked").GetInt32() == 2, "two events are parked");
+        await Window.By(AriaRole.Button, "Edit transformation …").WaitForAsync();
+        await FreezeAsync();
+        await DeleteAsync("/events/unknown-1");
+        await DeleteAsync("/events/unknown-2");
+
+        await PressAsync("Edit transformation …");
+
+        await AssertRefusedAsync("No refused events");
+    }
+
     private async Task CreateAsync(string endpoint, int events = 0)
     {
         await Customers.CreateAsync(_id, Endpoint.UrlOf(endpoint), events);
@@ -291,9 +341,10 @@ public sealed class StalePageTests(DashboardCluster cluster, Chromium chromium) 
         response.EnsureSuccessStatusCode();
     }
 
-    private async Task PostAsync(string action)
+    private async Task PostAsync(string action, object? body = null)
     {
-        using var response = await Cluster.Nodes[0].Api.PostAsync($"/v1/subscriptions/{_id}/{action}", null);
+        using var content = body is null ? null : JsonContent.Create(body);
+        using var response = await Cluster.Nodes[0].Api.PostAsync($"/v1/subscriptions/{_id}/{action}", content);
         response.EnsureSuccessStatusCode();
     }
 

@@ -96,6 +96,34 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
     }
 
     [Fact]
+    public async Task A_stale_page_neither_emails_nor_verifies_an_address_that_it_does_not_show()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await ApiNode.StartAsync([.. KeyedNode.Keys, .. server.NodeSettings]);
+        node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", KeyedNode.OperatorKey);
+        await node.CreateAsync("customer-1", "https://127.0.0.1/results");
+        await SetContactAsync("first@example.com");
+        await using var staff = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await staff.SignInAsync(KeyedNode.OperatorKey);
+        await staff.By(AriaRole.Switch, "Live updates").UncheckAsync();
+        await staff.SaysAsync("Live updates are off");
+
+        foreach (var (index, button) in new[] { "Send verification email", "Mark as verified" }.Index())
+        {
+            await staff.GoAsync("/subscriptions/customer-1");
+            await staff.By(AriaRole.Button, button).WaitForAsync();
+            await SetContactAsync($"changed-{index}@example.com");
+
+            await staff.By(AriaRole.Button, button).ClickAsync();
+
+            await staff.SaysAsync("address has changed");
+        }
+
+        Task SetContactAsync(string address) =>
+            node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", $$"""{"contact_email":"{{address}}"}""");
+    }
+
+    [Fact]
     public async Task A_recipient_who_was_emailed_by_mistake_can_opt_out()
     {
         var link = await MailedLinkAsync("mistyped-1", "https://127.0.0.1/results");

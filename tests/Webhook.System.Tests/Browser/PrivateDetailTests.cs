@@ -15,13 +15,13 @@ public sealed class PrivateDetailTests(DashboardCluster cluster, Chromium chromi
         await Customers.CreateAsync("private-1", "https://example.com/hook");
         await Window.OpenPortalAsync(await Customers.LinkAsync("private-1"));
         await Window.Page.EvaluateAsync("Blazor.navigateTo(`${location.pathname}?tab=events`)");
-        await Window.Page.WaitForFunctionAsync("history.state?._index > 0");
+        await Window.Page.WaitForFunctionAsync("() => history.state?._index > 0");
 
         await Window.OpenDialogAsync("Settings");
         await Window.UnfoldAsync("Trusted CA");
 
-        await Window.Page.WaitForFunctionAsync("!!topDialog().closest('.mud-dialog-container').mudKeyInterceptor");
-        await Window.Page.WaitForFunctionAsync("document.querySelector('[type=file]')?._blazorInputFileNextFileId >= 0");
+        await Window.Page.WaitForFunctionAsync("() => !!topDialog().closest('.mud-dialog-container').mudKeyInterceptor");
+        await Window.Page.WaitForFunctionAsync("() => document.querySelector('[type=file]')?._blazorInputFileNextFileId >= 0");
     }
 
     [Fact]

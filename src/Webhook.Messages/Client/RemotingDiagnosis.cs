@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Net.Sockets;
 
 namespace Webhook.Messages;
@@ -38,9 +39,11 @@ internal static class RemotingDiagnosis
         var colon = address.LastIndexOf(':');
         var host = address[..colon];
         var port = int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture);
+        IPAddress? target = null;
         try
         {
-            if (await RemotingNames.ResolveAsync(host, options.ResolveToIPv6, timeout).ConfigureAwait(false) is not { } target)
+            target = await RemotingNames.ResolveAsync(host, options.ResolveToIPv6, timeout).ConfigureAwait(false);
+            if (target is null)
             {
                 return RemotingNames.DescribeMissingFamily(
                     host, options.ResolveToIPv6, $"the sender's option {nameof(options.ResolveToIPv6)}");
@@ -56,11 +59,22 @@ internal static class RemotingDiagnosis
         }
         catch (SocketException e)
         {
-            return $"{address} is unreachable: {e.Message}.";
+            return $"{address} is unreachable: {e.Message}.{AdviseOnFamily(e.SocketErrorCode, host, target)}";
         }
         catch (OperationCanceledException)
         {
             return $"{address} is unreachable: the connection timed out after {Timeout.TotalSeconds} s.";
         }
     }
+
+    /// <summary>Names the setting that can cause this error if the node or the sender uses only the other family.</summary>
+    private static string AdviseOnFamily(SocketError error, string host, IPAddress? target) =>
+        (error, target?.AddressFamily) switch
+        {
+            (SocketError.ConnectionRefused, AddressFamily.InterNetworkV6) =>
+                " If that node is running, check that its Webhook:Remoting:HostName is \"::\", which includes IPv6.",
+            (SocketError.NetworkUnreachable, AddressFamily.InterNetwork) when !IPAddress.TryParse(host, out _) =>
+                " If this machine has only IPv6, set the sender's option ResolveToIPv6 to true.",
+            _ => "",
+        };
 }

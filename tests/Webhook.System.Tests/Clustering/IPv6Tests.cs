@@ -86,11 +86,41 @@ public sealed class IPv6Tests : IAsyncLifetime, IDisposable
         await withSetting.StartAsync(untilReady: false);
         using var sender = new RemoteSender(_service.Launcher, SenderOptions(resolveToIPv6: false));
 
-        await AwaitHealthAsync(withoutSetting, _pods[0].Name, "set Webhook:Remoting:ResolveToIPv6 to true");
-        await AwaitHealthAsync(withSetting, _pods[2].Name, "member's Webhook:Remoting:ResolveToIPv6 to true");
+        await AwaitHealthAsync(withoutSetting, $"{_pods[0].Name} has no IPv4", "set Webhook:Remoting:ResolveToIPv6 to true");
+        await AwaitHealthAsync(withSetting, $"{_pods[2].Name} has no IPv4", "member's Webhook:Remoting:ResolveToIPv6 to true");
         await Eventually.TrueAsync(() => sender.Errors.Length > 0, "the sender warns", seconds: 90);
         Assert.Matches($"{_pods[0].Name} has no IPv4 address.*option ResolveToIPv6 to true", sender.Errors);
         Assert.Matches("lessons-1, has no IPv4 address.*Webhook:Remoting:ResolveToIPv6 is true", sender.Errors);
+    }
+
+    [Fact]
+    public async Task Node_and_sender_without_IPv4_name_the_setting_although_a_members_name_has_both_families()
+    {
+        await _network.AddNameAsync(_pods[0].Name, IPAddress.Parse("10.0.0.1"));
+        using var member = CreatePod(0, Manifest.ReadIPv6Settings());
+        using var withoutSetting = CreatePod(1, OnlyListensOnIPv6);
+        await member.StartAsync();
+        await withoutSetting.StartAsync(untilReady: false);
+        using var sender = new RemoteSender(_service.Launcher, SenderOptions(resolveToIPv6: false));
+
+        await AwaitHealthAsync(withoutSetting, "not replying", "Webhook:Remoting:ResolveToIPv6");
+        await Eventually.TrueAsync(() => sender.Errors.Length > 0, "the sender warns", seconds: 90);
+        Assert.Matches($"{_pods[0].Name}:4053 is unreachable: [^.]+\\. [^.]+ResolveToIPv6", sender.Errors);
+    }
+
+    [Fact]
+    public async Task Node_that_listens_only_on_IPv4_is_told_what_members_need_to_connect_by_IPv6()
+    {
+        var settings = Manifest.ReadIPv6Settings();
+        settings["Webhook__Remoting__HostName"] = "0.0.0.0";
+        settings["Webhook__Remoting__PublicHostName"] = $"{_pods[1].Address}";
+        using var member = CreatePod(0, Manifest.ReadIPv6Settings());
+        using var added = CreatePod(1, settings);
+        await member.StartAsync();
+
+        await added.StartAsync(untilReady: false);
+
+        await AwaitHealthAsync(added, "not been able to connect", "Webhook:Remoting:HostName");
     }
 
     [Theory]
@@ -170,14 +200,14 @@ public sealed class IPv6Tests : IAsyncLifetime, IDisposable
         }
     }
 
-    private static async Task AwaitHealthAsync(NodeProcess node, string name, string advice)
+    private static async Task AwaitHealthAsync(NodeProcess node, string cause, string advice)
     {
         var health = "";
         await Eventually.TrueAsync(
             async () =>
             {
                 health = await ReadHealthAsync(node);
-                return health.Contains($"{name} has no IPv4 address", StringComparison.Ordinal);
+                return health.Contains(cause, StringComparison.Ordinal);
             },
             () => $"the health check names the cause: {health}\n{node.Output}",
             seconds: 120);

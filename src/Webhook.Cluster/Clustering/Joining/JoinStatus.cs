@@ -51,6 +51,11 @@ public enum JoinObstacle
 /// <summary>Explains in the health check and the log why this node has not joined a cluster.</summary>
 public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> log)
 {
+    /// <summary>A name with both address families gives no sign of these faults, unlike <see cref="MissingFamily"/>.</summary>
+    private const string IPv6Advice =
+        "If any node uses IPv6, set Webhook:Remoting:HostName to \"::\" on all nodes. A node without IPv4 also needs "
+            + "Webhook:Remoting:ResolveToIPv6. ";
+
     /// <summary>A member that is not ready may hold the only copy of accepted events.</summary>
     private const string BrokenMemberAdvice =
         "If the fault is on a member's machine and you cannot fix it, stopping that member lets this node join. Stop the member "
@@ -106,11 +111,13 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
             $"These members are running, but are not replying to this node: {finding.Names}. Check that the firewall allows "
                 + $"TCP port {finding.Ports} between all nodes in both directions, that each name resolves to the right "
                 + "address on every node, and that all nodes trust the same CA (Webhook:Remoting:Tls). "
+                + IPv6Advice
                 + BrokenMemberAdvice,
         JoinObstacle.PortClosed =>
             $"These members have not been able to connect to this node at {finding.OwnName}: {finding.Names}. Check that the "
                 + "firewall allows this TCP port from all nodes, and that this node's name resolves to this machine on every "
                 + "node. If the address is wrong, correct Webhook:Remoting:PublicHostName or PublicNetwork. "
+                + IPv6Advice
                 + BrokenMemberAdvice,
         JoinObstacle.AwaitingHeartbeats => $"Waiting a few seconds to see whether these members are running: {finding.Names}.",
         JoinObstacle.NotAdmitted =>

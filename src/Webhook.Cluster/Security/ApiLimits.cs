@@ -38,7 +38,7 @@ internal static class ApiLimits
         // a load balancer sends a request on it.
         kestrel.Limits.KeepAliveTimeout = TimeSpan.FromSeconds(620);
         kestrel.Limits.MaxConcurrentConnections = MaxConnections;
-        var limiter = new ConnectionLimiter(MaxConnectionsPerNetwork);
+        var limiter = ActivatorUtilities.CreateInstance<ConnectionLimiter>(kestrel.ApplicationServices, MaxConnectionsPerNetwork);
         kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Use(next => connection => limiter.ServeAsync(connection, next)));
     }
 }

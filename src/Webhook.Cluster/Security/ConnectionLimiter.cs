@@ -10,8 +10,9 @@ namespace Webhook.Cluster.Security;
 /// Limits connections per client network, so that one client cannot exhaust them. Otherwise health checks would fail and the node
 /// would be restarted.
 /// </summary>
-internal sealed class ConnectionLimiter(int maxPerNetwork)
+internal sealed partial class ConnectionLimiter(int maxPerNetwork, TimeProvider clock, ILogger<ConnectionLimiter> log)
 {
+    private readonly LogRateLimiter _warnings = new(1, clock);
     private readonly ConcurrentDictionary<string, int> _open = new(StringComparer.Ordinal);
 
     /// <summary>The number of networks with an open connection.</summary>
@@ -25,7 +26,7 @@ internal sealed class ConnectionLimiter(int maxPerNetwork)
     {
         if (connection.Features.Get<IConnectionSocketFeature>() is { } tcp && FileHandleReserve.RefusesInbound(tcp.Socket))
         {
-            connection.Abort(new ConnectionAbortedException("This node is out of file handles."));
+            Refuse(connection, "This node is nearly out of file handles. Raise its limit (ulimit -Hn).");
             return;
         }
 
@@ -34,7 +35,7 @@ internal sealed class ConnectionLimiter(int maxPerNetwork)
         {
             if (_open.AddOrUpdate(network, 1, static (_, open) => open + 1) > maxPerNetwork)
             {
-                connection.Abort(new ConnectionAbortedException("Too many connections from this client's network."));
+                Refuse(connection, $"That client's network already has {maxPerNetwork} connections.");
                 return;
             }
 
@@ -62,4 +63,17 @@ internal sealed class ConnectionLimiter(int maxPerNetwork)
 
         return Convert.ToHexString(address.GetAddressBytes().AsSpan(0, 8));
     }
+
+    private void Refuse(ConnectionContext connection, string reason)
+    {
+        if (_warnings.TryAcquire().IsAllowed)
+        {
+            LogRefused(connection.RemoteEndPoint, reason);
+        }
+
+        connection.Abort(new ConnectionAbortedException(reason));
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Refusing HTTP connections from {Client}. {Reason}")]
+    private partial void LogRefused(EndPoint? client, string reason);
 }

@@ -112,6 +112,7 @@ public sealed class HostResourceTests
                 }
             });
             Assert.InRange(Directory.GetFileSystemEntries($"/proc/{node.ProcessId}/fd").Length, 800, 890);
+            await Eventually.TrueAsync(() => node.Output.Contains("Refusing HTTP connections"), () => node.Output);
         }
         finally
         {

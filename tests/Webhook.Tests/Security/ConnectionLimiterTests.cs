@@ -2,6 +2,9 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging.Testing;
+using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Security;
@@ -54,7 +57,7 @@ public sealed class ConnectionLimiterTests
     [Fact]
     public async Task Closed_connection_frees_its_slot_and_idle_networks_are_forgotten()
     {
-        var shares = new ConnectionLimiter(maxPerNetwork: 1);
+        var shares = new ConnectionLimiter(maxPerNetwork: 1, TimeProvider.System, NullLogger<ConnectionLimiter>.Instance);
         var open = new TaskCompletionSource();
         var first = shares.ServeAsync(From("10.0.0.1"), _ => open.Task);
         var served = 0;
@@ -73,6 +76,22 @@ public sealed class ConnectionLimiterTests
             served++;
             return Task.CompletedTask;
         }
+    }
+
+    [Fact]
+    public async Task A_flood_of_refused_connections_is_logged_once_a_second()
+    {
+        var (clock, log) = (new FakeTimeProvider(), new FakeLogger<ConnectionLimiter>());
+        var limiter = new ConnectionLimiter(maxPerNetwork: 0, clock, log);
+
+        for (var i = 0; i < 20; i++)
+        {
+            await limiter.ServeAsync(From("10.0.0.1"), _ => Task.CompletedTask);
+            clock.Advance(TimeSpan.FromMilliseconds(100));
+        }
+
+        Assert.Equal(2, log.Collector.Count);
+        Assert.Contains("10.0.0.1", log.LatestRecord.Message, StringComparison.Ordinal);
     }
 
     private static DefaultConnectionContext From(string address) => new() { RemoteEndPoint = new IPEndPoint(IPAddress.Parse(address), 1) };

@@ -1,6 +1,8 @@
 using System.Data.Common;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using MySqlConnector;
 using Npgsql;
@@ -74,6 +76,37 @@ public sealed class OldPrimaryPageTests : IDisposable
 
         Task PutBothAsync(string json) =>
             Task.WhenAll(node.OkAsync(HttpMethod.Put, Lost, json), node.OkAsync(HttpMethod.Put, Newer, json));
+    }
+
+    [Fact]
+    public async Task A_line_without_its_newer_fields_keeps_those_and_leaves_the_new_host_none_of_the_old_credentials()
+    {
+        const string Route = "/v1/subscriptions/customer-1";
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync();
+        var url = node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority);
+        _shell.Variables["WEBHOOK_URL"] = url;
+        await PutAsync(new { callback_url = endpoint.Url, headers = JsonNode.Parse("""{"X-Api-Key":"new"}""") });
+        await _shell.RunAsync(
+            Block(Page, "mkdir -p ~/failover && cd ~/failover && umask")
+                .Replace("http://127.0.0.1:41327", url, StringComparison.Ordinal));
+        var oldHeaders = JsonNode.Parse("""{"X-Api-Key":"old","X-Tenant":"old"}""");
+        await PutAsync(new { authorization = "Bearer old", headers = oldHeaders, max_in_flight = 4 });
+        await node.OkAsync(HttpMethod.Post, $"{Route}/pause");
+        var commands = Block(Page, "{ echo").Split('\n');
+        const string DeleteNewerFields = """sed -i -E 's/"(max_in_flight|paused)":[^,]*,//g' customer-1.json""";
+
+        await _shell.RunAsync(string.Join('\n', "cd ~/failover", commands[0], DeleteNewerFields, commands[1]));
+
+        var view = await node.GetAsync(Route);
+        Assert.Equal((4, "Paused"), (view.GetProperty("max_in_flight").GetInt32(), view.GetProperty("phase").GetString()));
+        Assert.False(view.GetProperty("authorization_set").GetBoolean());
+        await node.OkAsync(HttpMethod.Post, $"{Route}/test");
+        var headers = Assert.Single(endpoint.All).Headers;
+        Assert.Equal("new", headers["X-Api-Key"]);
+        Assert.False(headers.ContainsKey("X-Tenant"));
+
+        Task PutAsync(object settings) => node.OkAsync(HttpMethod.Put, Route, JsonSerializer.Serialize(settings));
     }
 
     private static async Task<object?> QueryAsync(DbConnection connection, string sql)

@@ -2,13 +2,15 @@ using System.Net;
 
 namespace Webhook.Tests.Api.Description;
 
-public sealed class BodyExampleTests(SharedNode shared) : IClassFixture<SharedNode>
+public sealed class BodyExampleTests
 {
     [Fact]
     public async Task Each_call_that_takes_a_body_has_an_example_that_the_node_accepts()
     {
+        // Some examples act on every subscription, so they would disturb other tests on the shared node.
+        await using var node = await ApiNode.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        var description = await shared.Node.GetAsync("/openapi/v1.json");
+        var description = await node.GetAsync("/openapi/v1.json");
         var calls = description.GetProperty("paths").EnumerateObject()
             .SelectMany(path => path.Value.EnumerateObject()
                 .Select(call => (Path: path.Name, Method: HttpMethod.Parse(call.Name), Call: call.Value)))
@@ -22,7 +24,7 @@ public sealed class BodyExampleTests(SharedNode shared) : IClassFixture<SharedNo
             var body = content.GetProperty("example").GetRawText().Replace("customer-1", "example-1", StringComparison.Ordinal);
             body = body.Replace("https://example.com/webhooks", endpoint.Url, StringComparison.Ordinal);
 
-            var (status, response) = await shared.Node.CallAsync(
+            var (status, response) = await node.CallAsync(
                 method, path.Replace("{id}", "example-1", StringComparison.Ordinal), body, idempotencyKey: "event-1");
 
             // Some examples need a member, a contact or a mail server that this node lacks.
@@ -35,7 +37,5 @@ public sealed class BodyExampleTests(SharedNode shared) : IClassFixture<SharedNo
                 Assert.Matches("\"(accepted|duplicate)\"", $"{response}");
             }
         }
-
-        await shared.Node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/example-1");
     }
 }

@@ -29,7 +29,7 @@ internal sealed class LongestFirst(
     /// <summary>These run first, while little else runs in this process.</summary>
     private static readonly string[] Undisturbed = [nameof(Clustering.SplitBrainTests)];
 
-    /// <summary>This runner ignores a collection's <c>DisableParallelization</c>, so it runs these last, and alone.</summary>
+    /// <summary>These run last, and alone. This runner would ignore their <c>DisableParallelization</c>.</summary>
     private static readonly string[] Alone = [nameof(WholeProcess)];
 
     /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>

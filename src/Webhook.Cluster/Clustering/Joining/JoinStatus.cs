@@ -51,7 +51,7 @@ public enum JoinObstacle
 /// <summary>Explains in the health check and the log why this node has not joined a cluster.</summary>
 public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> log)
 {
-    /// <summary>A name with both address families gives no sign of these faults, unlike <see cref="MissingFamily"/>.</summary>
+    /// <summary>Always shown, because <see cref="MissingFamily"/> finds nothing if a name has both address families.</summary>
     private const string IPv6Advice =
         "If any node uses IPv6, set Webhook:Remoting:HostName to \"::\" on all nodes. A node without IPv4 also needs "
             + "Webhook:Remoting:ResolveToIPv6. ";

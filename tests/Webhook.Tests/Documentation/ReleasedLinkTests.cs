@@ -20,6 +20,7 @@ public sealed class ReleasedLinkTests
     [InlineData("troubleshooting.md", "A learner's result is missing")]
     [InlineData("production.md", "Go live")]
     [InlineData("production.md", "Use a database that already has data")]
+    [InlineData("production.md", "IPv6")]
     [InlineData("security.md", "Remoting")]
     public void A_heading_that_a_message_quotes_exists(string page, string heading) =>
         Assert.Matches($@"\n#+ (\d\. )?{heading}\n", GetPage(page).Text);

@@ -118,6 +118,9 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     /// <summary>Names the database for people, without credentials.</summary>
     public abstract string DescribeLocation(string connectionString);
 
+    /// <summary>Whether any of the servers is reached by neither loopback nor a Unix socket. Names are not resolved.</summary>
+    public virtual bool IsRemote(string connectionString) => false;
+
     /// <summary>Returns the hosts whose certificates are not verified, and the options that would fix that; or null.</summary>
     public virtual (string Hosts, string Fix)? FindUnverifiedHosts(string connectionString) => null;
 

@@ -2,7 +2,6 @@ using System.Data.Common;
 using System.Text.RegularExpressions;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting.Options;
-using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
@@ -91,17 +90,13 @@ internal static class ConnectionStrings
     /// verification is already enabled or the database is local.
     /// </summary>
     public static string? MissingTlsOptions(PersistenceOptions options) =>
-        DatabaseEngine.Get(options.Provider).FindUnverifiedHosts(Resolve(options)) is var (hosts, fix) && !IsLocal(hosts)
+        DatabaseEngine.Get(options.Provider).FindUnverifiedHosts(Resolve(options)) is var (_, fix) && IsRemote(options)
             ? fix
             : null;
 
-    /// <summary>
-    /// Whether all comma-separated <paramref name="hosts"/> are local. A host may have a port or be a Unix socket path.
-    /// </summary>
-    public static bool IsLocal(string hosts) =>
-        hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .All(host =>
-                host[0] is '/' or '@' || LoopbackHost.Is(host) || LoopbackHost.Is(host.Split(host[0] == '[' ? ']' : ':')[0]));
+    /// <summary>Whether the database is reached by neither loopback nor a Unix socket. False for SQLite.</summary>
+    /// <exception cref="ArgumentException">The connection string is malformed, which <see cref="Validate"/> reports.</exception>
+    public static bool IsRemote(PersistenceOptions options) => DatabaseEngine.Get(options.Provider).IsRemote(Resolve(options));
 
     /// <summary>Tries each pair alone, because the drivers' messages can quote values. Null if no pair is to blame.</summary>
     private static string? DescribeWrongKeyword(PersistenceOptions options)

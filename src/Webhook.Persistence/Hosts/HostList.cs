@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Webhook.Persistence.Hosts;
 
 /// <summary>The hosts of a connection string that has more than one.</summary>
@@ -11,7 +13,7 @@ internal sealed record HostList(string[] Names, TimeSpan? ExplicitTimeout)
     /// <param name="explicitSeconds">The connect timeout, if the connection string sets one. Zero means no limit.</param>
     public static HostList? Parse(string? hosts, bool isBalanced, int? explicitSeconds)
     {
-        var names = (hosts ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var names = Split(hosts);
         if (names.Length < 2)
         {
             return null;
@@ -29,4 +31,15 @@ internal sealed record HostList(string[] Names, TimeSpan? ExplicitTimeout)
             var seconds => TimeSpan.FromSeconds(seconds.Value),
         });
     }
+
+    /// <summary>Whether any comma-separated host is neither loopback nor a Unix socket. A host may have a port.</summary>
+    public static bool HasRemote(string? hosts) => !Split(hosts).All(host =>
+        host[0] is '/' or '@' || IsLoopback(host) || IsLoopback(host.Split(host[0] == '[' ? ']' : ':')[0]));
+
+    private static string[] Split(string? hosts) =>
+        (hosts ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    private static bool IsLoopback(string host) =>
+        host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address));
 }

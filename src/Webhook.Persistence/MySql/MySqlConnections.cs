@@ -76,6 +76,9 @@ internal sealed class MySqlConnections : ConnectionInterceptor
         return settings;
     }
 
+    public static bool IsRemote(MySqlConnectionStringBuilder settings) =>
+        settings.ConnectionProtocol != MySqlConnectionProtocol.UnixSocket && HostList.HasRemote(settings.Server);
+
     public static HostList? ListHosts(string connectionString)
     {
         var settings = new MySqlConnectionStringBuilder(connectionString);

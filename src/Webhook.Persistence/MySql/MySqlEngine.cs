@@ -74,6 +74,8 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
         return $"database {settings.Database} on {settings.Server}";
     }
 
+    public override bool IsRemote(string connectionString) => MySqlConnections.IsRemote(new(connectionString));
+
     public override (string Hosts, string Fix)? FindUnverifiedHosts(string connectionString) =>
         new MySqlConnectionStringBuilder(connectionString) is { SslMode: < MySqlSslMode.VerifyCA } settings
             ? (settings.Server, "SSL Mode=VerifyFull (and SSL CA=PATH for a private CA)")

@@ -88,6 +88,9 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
         return $"database {settings.Database ?? settings.Username} on {settings.Host}";
     }
 
+    public override bool IsRemote(string connectionString) =>
+        HostList.HasRemote(new NpgsqlConnectionStringBuilder(connectionString).Host);
+
     public override (string Hosts, string Fix)? FindUnverifiedHosts(string connectionString) =>
         new NpgsqlConnectionStringBuilder(connectionString) is { SslMode: < SslMode.VerifyCA } settings
             ? (settings.Host!, "SSL Mode=VerifyFull (and Root Certificate=PATH for a private CA)")

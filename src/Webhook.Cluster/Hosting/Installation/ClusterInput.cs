@@ -74,12 +74,8 @@ internal static class ClusterInput
             : "";
 
     /// <summary>Whether each node would look for the database on its own machine.</summary>
-    public static bool IsLocal(PersistenceOptions persistence)
-    {
-        var values = ConnectionStrings.ReadValues(persistence.ConnectionString);
-        return (values.GetValueOrDefault("Server") ?? values.GetValueOrDefault("Host")) is { } hosts
-            && ConnectionStrings.IsLocal(hosts);
-    }
+    public static bool IsLocal(PersistenceOptions persistence) =>
+        ConnectionStrings.FilePath(persistence) is null && !ConnectionStrings.IsRemote(persistence);
 
     private static string? FindProvider(Dictionary<string, string> values)
     {

@@ -145,6 +145,8 @@ internal sealed class Recoverer(
             await throttle.SendAsync(() => api.PostAsync($"{path}/link", new { invite = true }));
             await throttle.SendAsync(() => api.DeleteAsync($"{path}/links"));
         }
+
+        _report.Unlinked.Add(id);
     }
 
     /// <summary>Finds the erasure's events that are still queued or parked, because the list lacks their learner.</summary>

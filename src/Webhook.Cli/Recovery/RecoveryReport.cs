@@ -17,6 +17,9 @@ internal sealed class RecoveryReport(RecoveryInput input)
 
     public int Revocations { get; set; }
 
+    /// <summary>The ids whose links the recovery revoked. That also ends the link that replaced a revoked one.</summary>
+    public SortedSet<string> Unlinked { get; } = new(StringComparer.Ordinal);
+
     public int Dropped { get; set; }
 
     public int Erased { get; set; }
@@ -80,6 +83,7 @@ internal sealed class RecoveryReport(RecoveryInput input)
             PrintList($"Before you start the nodes, {action}:", items);
         }
 
+        PrintList("After the start, send these customers a new link, because all their links were revoked:", Unlinked);
         PrintList(
             "After the start, if an outbox is incomplete or missing, resend from ten minutes before the backup:",
             ["webhook outbox resend --database URL --since TIME"]);

@@ -36,12 +36,14 @@ internal static class DashboardSetup
         services.AddScoped<CircuitHandler, OrderedCircuitHandler>();
         services.AddMudServices();
         services.AddCascadingAuthenticationState();
-        services.AddScoped<AuthenticationStateProvider, SessionRevalidator>();
+        services.AddScoped<SessionRevalidator>();
+        services.AddScoped<AuthenticationStateProvider>(s => s.GetRequiredService<SessionRevalidator>());
         services.AddScoped(s =>
         {
-            var session = s.GetRequiredService<AuthenticationStateProvider>();
-            return new Caller(Via.Dashboard, async () => (await session.GetAuthenticationStateAsync()).User)
+            var session = s.GetRequiredService<SessionRevalidator>();
+            return new Caller(Via.Dashboard, session.GetUserAsync)
             {
+                CheckUserAsync = session.CheckUserAsync,
                 OnChange = s.GetRequiredService<LiveUpdates>().OnAction,
             };
         });

@@ -11,6 +11,7 @@ internal static class HttpPipeline
     public static void UseWebhookPipeline(this WebApplication app)
     {
         app.UseSecurityHeaders();
+        app.UseKeylessProxyGuard();
         app.Use(EncodedFragments.RedirectAsync);
         app.UseReverseProxies();
         app.UseDraining();

@@ -32,6 +32,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         DatabaseEpoch.Definition,
         CheckpointTable.Definition,
         LinkRevocations.Definition,
+        SignOutTable.Definition,
         AuditTable.Definition,
         CustomerOutageTable.Definition,
         ContactTable.Definition,

@@ -12,6 +12,9 @@ internal sealed record Caller(Via Via, Func<Task<ClaimsPrincipal>> GetUserAsync)
     /// <summary>The validated invitation that the caller presented, if any.</summary>
     public Invitation? Invitation { get; init; }
 
+    /// <summary>Checks an open page's sessions again before a change. An HTTP request has only just been authenticated.</summary>
+    public Func<Task<ClaimsPrincipal>> CheckUserAsync { get; init; } = GetUserAsync;
+
     /// <summary>Called after each of the caller's operations that may have changed something.</summary>
     public Action? OnChange { get; init; }
 

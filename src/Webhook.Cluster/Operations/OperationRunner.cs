@@ -24,6 +24,9 @@ internal sealed class OperationRunner(
     private static readonly CommandRejected CreatedAgain = new(
         CommandError.NotFound, null, "The subscription was cancelled and created again. Reload the page.");
 
+    private static readonly CommandRejected PortalUnavailable = new(
+        CommandError.Unavailable, null, "The portal is temporarily unavailable. Try again in a moment.");
+
     private const string Done = "done";
 
     /// <summary>The result logged when a change throws. The change may have been applied in full or in part.</summary>
@@ -32,8 +35,11 @@ internal sealed class OperationRunner(
     private readonly ILogger _log = logs.CreateLogger(AuditLog.Category);
 
     public async Task<bool> IsAllowedAsync(Caller caller, Operation operation, OperationTarget target) =>
-        (operation.AllowsInvitation && caller.Invitation?.SubscriptionId == target.Id)
-        || (await authorizer.AuthorizeAsync(await caller.GetUserAsync(), target.Shown, operation.Policy)).Succeeded;
+        await AuthorizeAsync(caller, operation, target) is null;
+
+    /// <summary>Returns why the caller may not run <paramref name="operation"/>; null if the caller may.</summary>
+    public async Task<CommandRejected?> AuthorizeAsync(Caller caller, Operation operation, OperationTarget target) =>
+        await AuthorizeAsync(caller, await caller.GetUserAsync(), operation, target);
 
     /// <summary>
     /// Runs <paramref name="work"/> if the caller may. <paramref name="describe"/> completes the audit entry from the reply.
@@ -43,17 +49,23 @@ internal sealed class OperationRunner(
         Func<T, Operation>? describe = null)
         where T : class
     {
-        var user = await caller.GetUserAsync();
-        var isAllowed = await IsAllowedAsync(caller, operation, target);
+        var user = await (operation.Name is null ? caller.GetUserAsync() : caller.CheckUserAsync());
+        var refusal = await AuthorizeAsync(caller, user, operation, target);
+        if (refusal == PortalUnavailable)
+        {
+            // The audit log would record this as a change that may have been made.
+            return PortalUnavailable;
+        }
+
         var outcome = Stopped;
         try
         {
-            var result = !isAllowed ? (operation.Name is null ? NotVisible : NotAllowed)
+            var result = refusal is not null ? refusal
                 : target.Shown is { } shown ? await RunOnShownAsync(operation, shown, work)
                 : await work();
             outcome = result.Rejection?.Reason.ToString() ?? Done;
             operation = result.IsRejected || describe is null ? operation : describe(result.Value);
-            return isAllowed && result.Rejection == NotVisible && Policies.CanViewAll(user) ? CreatedAgain : result;
+            return refusal is null && result.Rejection == NotVisible && Policies.CanViewAll(user) ? CreatedAgain : result;
         }
         finally
         {
@@ -68,6 +80,23 @@ internal sealed class OperationRunner(
     /// <summary>Audits what an operation on many subscriptions has done to one of them.</summary>
     public async Task RecordPartAsync(Caller caller, Operation operation, string id, bool isConfirmed) =>
         Record(caller, await caller.GetUserAsync(), operation, id, isConfirmed ? Done : Stopped);
+
+    private async Task<CommandRejected?> AuthorizeAsync(
+        Caller caller, ClaimsPrincipal user, Operation operation, OperationTarget target)
+    {
+        if ((operation.AllowsInvitation && caller.Invitation?.SubscriptionId == target.Id)
+            || (await authorizer.AuthorizeAsync(user, target.Shown, operation.Policy)).Succeeded)
+        {
+            return null;
+        }
+
+        if (CustomerSession.IsUnchecked(CustomerSession.Find(user, target.Id)))
+        {
+            return PortalUnavailable;
+        }
+
+        return operation.Name is null ? NotVisible : NotAllowed;
+    }
 
     /// <summary>
     /// A page may be out of date: the id may now belong to another customer, or the subscription may be cancelled, so that a

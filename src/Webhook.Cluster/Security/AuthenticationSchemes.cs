@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
+using Webhook.Cluster.Api;
 
 namespace Webhook.Cluster.Security;
 
@@ -21,7 +22,7 @@ internal static class AuthenticationSchemes
             .AddScheme<AuthenticationSchemeOptions, ApiKeyHandler>(ApiKeyHandler.SchemeName, configureOptions: null)
             .AddCookie(Session.SchemeName);
         services.AddOptions<CookieAuthenticationOptions>(Session.SchemeName)
-            .Configure<ApiKeyRing, SessionValidator, IDataProtectionProvider>(SessionCookie.Configure);
+            .Configure<ApiKeyRing, SessionValidator, IDataProtectionProvider, HttpOptions>(SessionCookie.Configure);
     }
 }
 

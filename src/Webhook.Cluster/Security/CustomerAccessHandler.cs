@@ -32,13 +32,16 @@ internal sealed class CustomerAccessHandler : AuthorizationHandler<CustomerAcces
                 http.GetEndpoint()?.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type,
                 http.GetRouteValue(nameof(ICustomerPage.Id)), user),
             RouteData route => IsOwnPage(route.PageType, route.RouteValues.GetValueOrDefault(nameof(ICustomerPage.Id)), user),
-            SubscriptionView view => CustomerSession.Find(user, view.Id) is { } session
+            SubscriptionView view => FindChecked(user, view.Id) is { } session
                 && CustomerSession.GetLink(session)!.Generation == view.Generation,
             _ => false,
         };
 
     private static bool IsOwnPage(Type? page, object? shown, ClaimsPrincipal user) =>
-        typeof(ICustomerPage).IsAssignableFrom(page) && CustomerSession.Find(user, shown as string) is not null;
+        typeof(ICustomerPage).IsAssignableFrom(page) && FindChecked(user, shown as string) is not null;
+
+    private static ClaimsIdentity? FindChecked(ClaimsPrincipal user, string? subscription) =>
+        CustomerSession.Find(user, subscription) is { } session && !CustomerSession.IsUnchecked(session) ? session : null;
 
     /// <summary>The requirement behind the policies that also allow customers, such as <see cref="Policies.ViewOwn"/>.</summary>
     /// <param name="Roles">The roles that have access without a portal link.</param>

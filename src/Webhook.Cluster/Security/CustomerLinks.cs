@@ -116,7 +116,7 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
 /// <param name="SubscriptionId">The subscription id.</param>
 /// <param name="Generation">The subscription's generation. The link stops working if the subscription is recreated.</param>
 /// <param name="IssuedBy">The name of the API key that created the link, for logging.</param>
-/// <param name="Revocations">The subscription's revocation count when the link was created.</param>
+/// <param name="Revocations">The number in <see cref="LinkRevocations"/> when the link was created.</param>
 public sealed record CustomerLink(
     [property: JsonPropertyName("SubscriptionId")] string SubscriptionId,
     [property: JsonPropertyName("Generation")] int Generation,
@@ -130,6 +130,9 @@ public sealed record CustomerLink(
     /// </summary>
     [JsonPropertyName("Contact"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Contact { get; init; }
+
+    /// <summary>Whether the link still applies: an emailed link is void once the contact address changes.</summary>
+    public bool MatchesContact(SubscriptionView view) => Contact is null || Contact == CustomerLinks.HashContact(view);
 }
 
 /// <summary>
@@ -137,7 +140,7 @@ public sealed record CustomerLink(
 /// </summary>
 /// <param name="SubscriptionId">The id of the subscription to create.</param>
 /// <param name="IssuedBy">The name of the API key that created the invitation, for logging.</param>
-/// <param name="Revocations">The id's revocation count when the invitation was created.</param>
+/// <param name="Revocations">The number in <see cref="LinkRevocations"/> when the invitation was created.</param>
 public sealed record Invitation(
     [property: JsonPropertyName("SubscriptionId")] string SubscriptionId,
     [property: JsonPropertyName("IssuedBy")] string IssuedBy,

@@ -2,9 +2,11 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary>Detects cross-origin requests and DNS rebinding.</summary>
+/// <summary>Detects cross-origin requests, DNS rebinding and proxies.</summary>
 internal static class RequestOrigin
 {
+    private static readonly string[] ProxyHeaders = ["Forwarded", "X-Real-IP", "Via"];
+
     /// <summary>
     /// Whether the <c>Origin</c> header, which browsers send with forms, script requests and WebSockets, names another site.
     /// SameSite cookies are not enough protection, because a node without API keys requires no cookie.
@@ -47,12 +49,32 @@ internal static class RequestOrigin
             ? next(context)
             : Rejection.ExecuteAsync(context));
 
+    /// <summary>
+    /// Rejects requests from a proxy on a node without API keys, where each of the proxy's clients would be an operator. This
+    /// must run before the headers of a trusted proxy are applied, which removes them.
+    /// </summary>
+    public static void UseKeylessProxyGuard(this IApplicationBuilder app) => app.Use((context, next) =>
+        HasNoKeys(context) && context.Request.Headers.Keys.Any(IsProxyHeader)
+            ? ProxyRejection.ExecuteAsync(context)
+            : next(context));
+
+    private static IResult ProxyRejection =>
+        Problems.Problem.Create(
+            StatusCodes.Status400BadRequest,
+            null,
+            "This node has no API keys, so it rejects requests with a proxy's forwarded headers: every client of the proxy would "
+                + "be an operator. Configure Webhook:ApiKeys, or connect to the node directly.");
+
     private static IResult Rejection =>
         Problems.Problem.Create(
             StatusCodes.Status400BadRequest,
             "Host",
             "This node has no API keys, so it rejects cross-origin requests and host names other than loopback (such as "
                 + "127.0.0.1 or localhost). Configure Webhook:ApiKeys to allow them.");
+
+    private static bool IsProxyHeader(string name) =>
+        name.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase)
+        || ProxyHeaders.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     private static bool HasSameHost(string url, HttpRequest request) =>
         Uri.TryCreate(url, UriKind.Absolute, out var site)

@@ -56,6 +56,21 @@
     }
   };
 
+  // Blazor takes a refused session for an unavailable node, and would keep the page's data on screen for minutes.
+  const leaveIfRefused = async () => {
+    try {
+      const response = await fetch(location.href, { method: 'HEAD', redirect: 'manual', signal: AbortSignal.timeout(10000) });
+      if (response.type === 'opaqueredirect' || response.status === 403) location.reload();
+    } catch {
+      // The node is still unavailable.
+    }
+  };
+  const watchSession = async () => {
+    if (notice.open) await leaveIfRefused();
+    setTimeout(watchSession, 2000);
+  };
+  watchSession();
+
   notice.addEventListener('components-reconnect-state-changed', ({ detail: { state } }) => {
     if (state === 'show') show(!isTyping());
     else if (state === 'failed') show(true);

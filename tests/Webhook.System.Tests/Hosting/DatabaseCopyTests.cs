@@ -27,6 +27,7 @@ public sealed class DatabaseCopyTests : IDisposable
         // These rows are only in the write-ahead log, as after a crash.
         await ChangeSourceAsync("""
             INSERT INTO webhook_links VALUES ('a', 1), ('A', 2);
+            INSERT INTO webhook_sign_outs VALUES ('session', 1, 2);
             INSERT INTO webhook_members (address, seen_at) VALUES ('crashed', 1);
             INSERT INTO webhook_outages VALUES ('a', 1, 2, 3, 4, 5);
             INSERT INTO snapshot VALUES ('large', 1, 1, zeroblob(3000000), NULL, NULL);
@@ -146,6 +147,15 @@ public sealed class DatabaseCopyTests : IDisposable
         await using var target = await StoredNode.CreateAsync(DatabaseProvider.PostgreSql);
         Assert.Contains(word, await target.RunAsync(1, "copy", "--from", _source.File), StringComparison.Ordinal);
         await target.RunAsync(2, "verify");
+    }
+
+    [Fact]
+    public async Task Source_of_a_version_without_stored_sign_outs_is_copied()
+    {
+        await ChangeSourceAsync("DROP TABLE webhook_sign_outs");
+        await using var target = await StoredNode.CreateAsync(DatabaseProvider.PostgreSql);
+        await target.RunAsync(0, "copy", "--from", _source.File);
+        await target.RunAsync(0, "verify");
     }
 
     [Fact]

@@ -116,7 +116,7 @@ public sealed class DatabaseRepairTests
         Assert.Matches(@"Subscriptions +1\b", await node.RunAsync(0, "verify"));
         using var gone = await node.Api.GetAsync(new Uri("/v1/subscriptions/a", UriKind.Relative));
         Assert.Equal(HttpStatusCode.NotFound, gone.StatusCode);
-        Assert.Equal((1, 1), (await node.CountAsync("webhook_links WHERE revoked = 1"), await node.CountAsync("webhook_audit WHERE action = 'remove'")));
+        Assert.Equal((1, 1), (await node.CountAsync("webhook_links WHERE revoked > 0"), await node.CountAsync("webhook_audit WHERE action = 'remove'")));
 
         await node.CreateSubscriptionAsync("a", endpoint.Url);
         await node.HandOverUntilAcceptedAsync("a", "event-1");

@@ -2,11 +2,8 @@ using System.Net;
 using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
-using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Persistence;
-using Webhook.Tests.Operations;
 
 namespace Webhook.Tests.Documentation;
 
@@ -53,24 +50,13 @@ public sealed class LostRecordsRunbookTests(SharedNode shared) : IClassFixture<S
     }
 
     [Fact]
-    public async Task One_unlink_for_each_lost_revocation_leaves_only_the_newest_link()
+    public async Task One_unlink_after_two_lost_revocations_ends_every_link_and_a_new_link_works()
     {
         await _node.CreateAsync(_id, "https://example.com/hook");
         var links = await LoseTwoRevocationsAsync();
+        Assert.Equal([links[0]], await FindWorkingAsync(links));
 
-        await UnlinkAsync(times: 1);
-        Assert.Equal([links[1]], await FindWorkingAsync(links));
-        await UnlinkAsync(times: 1);
-        Assert.Equal([links[2]], await FindWorkingAsync(links));
-    }
-
-    [Fact]
-    public async Task Too_many_unlinks_end_every_link_and_a_new_link_works()
-    {
-        await _node.CreateAsync(_id, "https://example.com/hook");
-        var links = await LoseTwoRevocationsAsync();
-
-        await UnlinkAsync(times: 10);
+        await UnlinkAsync();
 
         var fresh = await CreateLinkAsync();
         Assert.Equal([fresh], await FindWorkingAsync([.. links, fresh]));
@@ -82,42 +68,24 @@ public sealed class LostRecordsRunbookTests(SharedNode shared) : IClassFixture<S
         var customerLinks = _node.Services.GetRequiredService<CustomerLinks>();
         var expiry = DateTimeOffset.UtcNow.AddHours(1);
         var revoked = customerLinks.Encrypt(new CustomerLink(_id, Generation: 1, "ops", Revocations: 0), expiry);
-        var newest = customerLinks.Encrypt(new CustomerLink(_id, Generation: 1, "ops", Revocations: 1), expiry);
 
         await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{_id}/link", """{"invite":true}""");
-        await UnlinkAsync(times: 1);
+        await UnlinkAsync();
         await _node.CreateAsync(_id, "https://example.com/hook");
 
-        Assert.Equal([newest], await FindWorkingAsync([revoked, newest]));
-    }
-
-    [Fact]
-    public async Task Revocations_are_logged_as_the_manual_shows()
-    {
-        await using var node = await ApiNode.StartAsync("--Logging:LogLevel:Default=Information");
-        var lines = new LogLines();
-        node.Services.GetRequiredService<ILoggerFactory>().AddProvider(lines);
-        await node.CreateAsync("customer-1", "https://example.com/hook");
-
-        await node.CallAsync(HttpMethod.Delete, "/v1/subscriptions/customer-1/links");
-        await node.Services.GetRequiredService<CustomerOperations>()
-            .RevokeLinksAsync(Callers.Staff(ApiRole.Operator), "customer-1");
-
-        var manual = Repository.Read("docs", "portal.md");
-        Assert.All(["called DELETE /v1/subscriptions/customer-1/links", "ran revoke links on customer-1"], text =>
-        {
-            Assert.Contains(text, manual, StringComparison.Ordinal);
-            Assert.Single(lines, line => line.Contains(text, StringComparison.Ordinal));
-        });
+        var fresh = await CreateLinkAsync();
+        Assert.Equal([fresh], await FindWorkingAsync([revoked, fresh]));
     }
 
     /// <summary>Returns the links from before, between and after the revocations.</summary>
     private async Task<string[]> LoseTwoRevocationsAsync()
     {
+        var anHourAgo = new LinkRevocations(
+            _node.Services.GetRequiredService<Database>(), new LaterClock(TimeSpan.FromHours(-1)));
         var before = await CreateLinkAsync();
-        await UnlinkAsync(times: 1);
+        await anHourAgo.RevokeAsync(_id, default);
         var between = await CreateLinkAsync();
-        await UnlinkAsync(times: 1);
+        await anHourAgo.RevokeAsync(_id, default);
         var after = await CreateLinkAsync();
         await _node.Services.GetRequiredService<Database>().WriteAsync(
             connection => connection.ExecuteAsync($"DELETE FROM webhook_links WHERE subscription = '{_id}'"));
@@ -130,13 +98,7 @@ public sealed class LostRecordsRunbookTests(SharedNode shared) : IClassFixture<S
         return issued.GetProperty("link").GetString()!.Split('#')[1];
     }
 
-    private async Task UnlinkAsync(int times)
-    {
-        for (var i = 0; i < times; i++)
-        {
-            await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{_id}/links");
-        }
-    }
+    private async Task UnlinkAsync() => await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{_id}/links");
 
     private async Task<List<string>> FindWorkingAsync(string[] tokens)
     {

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions.Listing;
@@ -58,14 +59,37 @@ public sealed class NodeTablesTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Providers))]
-    public async Task Link_revocations_add_up_for_each_subscription(string provider)
+    public async Task Revocation_stores_the_greater_of_the_next_number_and_the_seconds_since_2026(string provider)
     {
-        using var links = new LinkRevocations(await AnyDatabase.OpenAsync(provider, _folder), TimeProvider.System);
+        var clock = new FakeTimeProvider(Noon);
+        var links = new LinkRevocations(await AnyDatabase.OpenAsync(provider, _folder), clock);
         await links.RevokeAsync("a", default);
+        Assert.Equal(43_200, await links.ReadAsync("a"));
+        await links.RevokeAsync("a", default);
+        Assert.Equal(43_201, await links.ReadAsync("a"));
+
+        clock.Advance(TimeSpan.FromMinutes(1));
         await links.RecordInvitationAsync("a", default);
+        Assert.Equal(43_201, await links.ReadAsync("a"));
         await links.RevokeAsync("a", default);
-        Assert.Equal(2, await links.ReadAsync("a"));
+        Assert.Equal(43_260, await links.ReadAsync("a"));
         Assert.False(await links.WasInvitedAsync("A", default));
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task Sign_outs_can_be_written_again_and_are_deleted_once_they_have_expired(string provider)
+    {
+        var table = new SignOutTable(await AnyDatabase.OpenAsync(provider, _folder));
+        var staff = new SignedOutSession("staff", IsStaff: true, Noon.AddHours(12));
+        await table.WriteAsync(staff, Noon, default);
+        await table.WriteAsync(staff with { ExpiresAt = Noon.AddHours(1) }, Noon, default);
+        await table.WriteAsync(new SignedOutSession("customer", IsStaff: false, Noon.AddHours(1)), Noon, default);
+        Assert.Equal([staff], await table.ListStaffAsync(Noon, default));
+        Assert.True(await table.ContainsAsync("customer", default));
+
+        await table.WriteAsync(staff, Noon.AddHours(1), default);
+        Assert.False(await table.ContainsAsync("customer", default));
     }
 
     [Theory]

@@ -62,27 +62,50 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
     [InlineData("GET", "/metrics")]
     [InlineData("GET", "/")]
     [InlineData("POST", "/_blazor/negotiate?negotiateVersion=1")]
-    public async Task Foreign_host_or_origin_is_rejected_whatever_the_forwarded_host_says(string method, string path)
+    public async Task Foreign_host_or_origin_is_rejected(string method, string path)
     {
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(_node.Http, method, path));
-        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, method, path, ("Host", "other.example"), ("X-Forwarded-Host", "localhost")));
-        Assert.Equal(
-            HttpStatusCode.BadRequest,
-            await StatusAsync(_node.Http, method, path, ("Origin", "http://localhost:1"), ("X-Forwarded-Host", "localhost:1")));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, method, path, ("Host", "other.example")));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, method, path, ("Origin", "http://localhost:1")));
+    }
+
+    [Theory]
+    [InlineData("/v1/subscriptions", "X-Forwarded-For", "192.0.2.1")]
+    [InlineData("/", "x-forwarded-proto", "https")]
+    [InlineData("/learners", "Forwarded", "for=192.0.2.1")]
+    [InlineData("/metrics", "X-Real-IP", "192.0.2.1")]
+    [InlineData("/v1/subscriptions", "Via", "1.1 proxy")]
+    public async Task Request_from_a_proxy_is_rejected(string path, string header, string value)
+    {
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(_node.Http, "GET", path));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, "GET", path, (header, value)));
+    }
+
+    [Fact]
+    public async Task Trusted_proxy_is_rejected_too_and_is_told_to_add_keys()
+    {
+        await using var node = await ApiNode.StartAsync("--Webhook:Http:TrustedProxies:0=127.0.0.1");
+        node.Http.DefaultRequestHeaders.Add("X-Forwarded-For", "192.0.2.1");
+        var (status, problem) = await node.CallAsync(HttpMethod.Get, "/v1/subscriptions");
+        Assert.Equal(HttpStatusCode.BadRequest, status);
+        Assert.Contains("Webhook:ApiKeys", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Portal_link_ignores_forwarded_headers_and_their_sender_is_logged_once()
     {
-        await _node.CreateAsync("linked", "https://127.0.0.1/");
-        using var client = new HttpClient { BaseAddress = _node.Http.BaseAddress };
+        var log = new LogLines();
+        await using var node = await ApiNode.StartAsync(null, s => s.AddSingleton<ILoggerProvider>(log), KeyedNode.Keys);
+        var client = node.Http;
+        client.DefaultRequestHeaders.Authorization = new("Bearer", KeyedNode.OperatorKey);
+        await node.CreateAsync("linked", "https://127.0.0.1/");
         foreach (var (name, value) in new[] { ("X-Forwarded-Host", "localhost:1"), ("X-Forwarded-Prefix", "/forged"), ("X-Forwarded-Proto", "https") })
         {
             client.DefaultRequestHeaders.Add(name, value);
             using var response = await client.PostAsync(new Uri("/v1/subscriptions/linked/link", UriKind.Relative), null);
             var link = JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("link").GetString();
             Assert.StartsWith($"{client.BaseAddress}link#", link, StringComparison.Ordinal);
-            Assert.Single(fixture.Log, line => line.Contains("untrusted proxy", StringComparison.Ordinal));
+            Assert.Single(log, line => line.Contains("untrusted proxy", StringComparison.Ordinal));
         }
     }
 
@@ -135,6 +158,7 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
         var port = Ports.Free();
         using var node = new NodeProcess(new NodeSetup
         {
+            OperatorKey = KeyedNode.OperatorKey,
             Environment = new Dictionary<string, string>
             {
                 ["ASPNETCORE_FORWARDEDHEADERS_ENABLED"] = "true",
@@ -169,9 +193,7 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
     {
         public ApiNode Node { get; private set; } = null!;
 
-        internal LogLines Log { get; } = new();
-
-        public async Task InitializeAsync() => Node = await ApiNode.StartWithDefaultsAsync(services => services.AddSingleton<ILoggerProvider>(Log));
+        public async Task InitializeAsync() => Node = await ApiNode.StartWithDefaultsAsync(_ => { });
 
         public async Task DisposeAsync() => await Node.DisposeAsync();
     }

@@ -20,6 +20,15 @@ public sealed class SessionRenewalTests
     }
 
     [Theory]
+    [InlineData(ApiRole.Reader)]
+    [InlineData(ApiRole.Sender)]
+    public void Session_ends_when_its_key_can_no_longer_use_the_dashboard(ApiRole role)
+    {
+        var session = Session.Create(CreateKeys(ApiRole.Operator).Find(Key)!, DateTimeOffset.UnixEpoch);
+        Assert.Null(Session.Renew(session, CreateKeys(role), new SignInOptions()));
+    }
+
+    [Theory]
     [InlineData(nameof(SignInOptions.Authority))]
     [InlineData(nameof(SignInOptions.ClientId))]
     [InlineData(nameof(SignInOptions.RoleClaim))]

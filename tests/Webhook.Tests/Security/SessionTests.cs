@@ -4,8 +4,11 @@ using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Webhook.Cluster.Api;
 using Webhook.Cluster.Security;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Security;
 
@@ -16,17 +19,19 @@ public sealed class SessionTests : IDisposable
     private readonly TempFolder _folder = new();
     private readonly FakeTimeProvider _clock = new();
     private readonly LinkRevocations _revocations;
+    private readonly SignOuts _signOuts;
     private readonly SessionValidator _sessions;
 
     public SessionTests()
     {
         _revocations = new LinkRevocations(_folder.OpenDatabase(), _clock);
-        _sessions = new SessionValidator(Keys, new SignInOptions(), _revocations, _clock);
+        _signOuts = StartSignOuts();
+        _sessions = CreateValidator(Keys, _signOuts);
     }
 
     public void Dispose()
     {
-        _revocations.Dispose();
+        _signOuts.Dispose();
         _folder.Dispose();
     }
 
@@ -44,15 +49,63 @@ public sealed class SessionTests : IDisposable
     public async Task Sign_out_ends_only_the_sessions_of_that_browser()
     {
         var (one, customer, other) = (Operator(), Customer("customer-1"), Operator());
-        _sessions.SignOut(new ClaimsPrincipal([one, customer]));
+        await _signOuts.AddAsync(new ClaimsPrincipal([one, customer]));
         Assert.Equal(Session.GetId(other), Session.GetId(Assert.Single(await LiveAsync(one, customer, other))));
+    }
+
+    [Fact]
+    public async Task Sign_out_holds_on_another_node_and_for_staff_also_during_a_later_outage()
+    {
+        var (staff, customer, other) = (Operator(), Customer("customer-1"), Operator());
+        Assert.Equal(3, (await LiveAsync(staff, customer, other)).Count);
+        using var elsewhere = StartSignOuts();
+        await elsewhere.AddAsync(new ClaimsPrincipal([staff, customer]));
+
+        await _signOuts.RunOnceAsync(default);
+
+        Assert.Single(await LiveAsync(staff, customer, other));
+        await RenameTableAsync("webhook_sign_outs", "unreadable");
+        Assert.Equal(Session.GetId(other), Session.GetId(Assert.Single(await LiveAsync(staff, other))));
+    }
+
+    [Fact]
+    public async Task Sign_out_during_an_outage_holds_on_its_node_and_is_stored_afterwards()
+    {
+        var user = new ClaimsPrincipal([Operator(), Customer("customer-1")]);
+        await _signOuts.RunOnceAsync(default);
+        await RenameTableAsync("webhook_sign_outs", "unreadable");
+        await _signOuts.AddAsync(user);
+        Assert.Empty((await _sessions.RevalidateAsync(user)).Identities);
+
+        await RenameTableAsync("unreadable", "webhook_sign_outs");
+        await _signOuts.RunOnceAsync(default);
+
+        using var elsewhere = StartSignOuts();
+        await elsewhere.RunOnceAsync(default);
+        Assert.Empty((await CreateValidator(Keys, elsewhere).RevalidateAsync(user)).Identities);
+    }
+
+    [Fact]
+    public async Task Restarted_node_accepts_earlier_staff_sessions_only_once_it_has_read_the_sign_outs()
+    {
+        var (signedOut, kept) = (Operator(), Operator());
+        await _signOuts.AddAsync(new ClaimsPrincipal(signedOut));
+        _clock.Advance(TimeSpan.FromMinutes(1));
+        using var restarted = StartSignOuts();
+        Assert.False(await restarted.ContainsStaffAsync(Operator()));
+
+        var earlier = Task.WhenAll(restarted.ContainsStaffAsync(signedOut), restarted.ContainsStaffAsync(kept));
+        Assert.False(earlier.IsCompleted);
+        await restarted.RunOnceAsync(default);
+
+        Assert.Equal([true, false], (await earlier).ToList());
     }
 
     [Fact]
     public void The_cookie_of_a_sign_in_and_ten_links_is_short_enough_for_nginx()
     {
         var cookie = new CookieAuthenticationOptions();
-        SessionCookie.Configure(cookie, Keys, _sessions, new EphemeralDataProtectionProvider());
+        SessionCookie.Configure(cookie, Keys, _sessions, new EphemeralDataProtectionProvider(), new HttpOptions());
         var user = new ClaimsPrincipal(
             [Operator(), .. Enumerable.Range(0, 10).Select(_ => Customer(RandomNumberGenerator.GetString("abcdefghijklmnopqrstuvwxyz0123456789", 128)))]);
         var text = cookie.TicketDataFormat.Protect(new AuthenticationTicket(user, Session.SchemeName));
@@ -65,7 +118,7 @@ public sealed class SessionTests : IDisposable
     {
         var protection = new EphemeralDataProtectionProvider();
         var ours = new CookieAuthenticationOptions();
-        SessionCookie.Configure(ours, Keys, _sessions, protection);
+        SessionCookie.Configure(ours, Keys, _sessions, protection, new HttpOptions());
         var frameworks = new CookieAuthenticationOptions();
         new PostConfigureCookieAuthenticationOptions(protection).PostConfigure("Session", frameworks);
         var ticket = new AuthenticationTicket(new ClaimsPrincipal(Operator()), Session.SchemeName);
@@ -84,32 +137,15 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public async Task Revoked_links_end_the_sessions_of_their_subscription_within_seconds_and_newer_links_open_it()
+    public async Task Revocation_on_another_node_ends_the_sessions_of_its_subscription_and_newer_links_open_it()
     {
         var (old, other) = (Customer("customer-1"), Customer("customer-2"));
         Assert.Equal(2, (await LiveAsync(old, other)).Count);
-        using (var elsewhere = new LinkRevocations(_folder.OpenDatabase(), _clock))
-        {
-            await elsewhere.RevokeAsync("customer-1", default);
-            await elsewhere.RevokeAsync("customer-1", default);
-        }
 
-        _clock.Advance(TimeSpan.FromSeconds(2));
-        Assert.Equal(2, await _revocations.CountAsync("customer-1"));
-        var made = Customer("customer-1", revocations: 2);
+        await new LinkRevocations(_folder.OpenDatabase(), _clock).RevokeAsync("customer-1", default);
+
+        var made = Customer("customer-1", await _revocations.ReadAsync("customer-1"));
         Assert.Equal([Session.GetId(other), Session.GetId(made)], (await LiveAsync(old, other, made)).Select(Session.GetId));
-    }
-
-    [Fact]
-    public async Task Link_issued_right_after_a_revocation_on_another_node_works_immediately()
-    {
-        var old = Customer("customer-1");
-        Assert.Single(await LiveAsync(old));
-        using var elsewhere = new LinkRevocations(_folder.OpenDatabase(), _clock);
-        await elsewhere.RevokeAsync("customer-1", default);
-        var issued = Customer("customer-1", revocations: 1);
-
-        Assert.Equal([Session.GetId(issued)], (await LiveAsync(issued, old)).Select(Session.GetId));
     }
 
     [Fact]
@@ -177,11 +213,11 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public async Task Customer_session_is_invalid_while_its_revocations_cannot_be_read()
+    public async Task Contacts_session_is_unchecked_while_its_subscription_does_not_reply()
     {
-        Assert.Single(await LiveAsync(Customer("customer-1")));
-        await _folder.OpenDatabase().ExecuteAsync("ALTER TABLE webhook_links RENAME TO unreadable", []);
-        Assert.Empty(await LiveAsync(Customer("customer-2")));
+        var link = new CustomerLink("customer-1", 1, "mail") { Contact = "hash-of-the-contact" };
+        var session = CustomerSession.Create(link, _clock.GetUtcNow().AddDays(7), _clock.GetUtcNow());
+        Assert.True(CustomerSession.IsUnchecked(Assert.Single(await LiveAsync(session))));
     }
 
     [Fact]
@@ -189,8 +225,8 @@ public sealed class SessionTests : IDisposable
     {
         var demoted = new ApiKeyRing([new() { Name = "ops", Key = "operator-key-of-this-test", Role = ApiRole.Support }]);
         var cookie = new CookieAuthenticationOptions();
-        var sessions = new SessionValidator(demoted, new SignInOptions(), _revocations, _clock);
-        SessionCookie.Configure(cookie, demoted, sessions, new EphemeralDataProtectionProvider());
+        var sessions = CreateValidator(demoted, _signOuts);
+        SessionCookie.Configure(cookie, demoted, sessions, new EphemeralDataProtectionProvider(), new HttpOptions());
         var context = new CookieValidatePrincipalContext(
             new DefaultHttpContext(), new AuthenticationScheme(Session.SchemeName, null, typeof(CookieAuthenticationHandler)),
             cookie, new AuthenticationTicket(new ClaimsPrincipal(Operator()), Session.SchemeName));
@@ -199,6 +235,16 @@ public sealed class SessionTests : IDisposable
 
         Assert.Equal("support", Assert.Single(context.Principal!.FindAll(ClaimTypes.Role)).Value, ignoreCase: true);
     }
+
+    private SignOuts StartSignOuts() => new(new SignOutTable(_folder.OpenDatabase()), _clock, NullLogger<SignOuts>.Instance);
+
+    private SessionValidator CreateValidator(ApiKeyRing keys, SignOuts signOuts) => new(
+        keys, new SignInOptions(), signOuts, _revocations,
+        (_, _) => Task.FromResult<Result<SubscriptionView>>(new CommandRejected(CommandError.Unavailable, null, "timeout")),
+        _clock);
+
+    private Task RenameTableAsync(string from, string to) =>
+        _folder.OpenDatabase().ExecuteAsync($"ALTER TABLE {from} RENAME TO {to}", []);
 
     private ClaimsIdentity Operator() => Session.Create(Keys.Find("operator-key-of-this-test")!, _clock.GetUtcNow());
 

@@ -162,12 +162,9 @@ internal static class CustomerLinkEndpoints
             .AuthorizeAsync(context.User, view, Operation.ConfirmContact.Policy)).Succeeded;
 
     private static async Task<IResult> ContinueAsync(
-        HttpContext context, SubscriptionClient client, TimeProvider clock, [FromForm] string? subscription,
-        [FromForm] string? from)
+        HttpContext context, TimeProvider clock, [FromForm] string? subscription, [FromForm] string? from)
     {
         if (CustomerSession.Find(context.User, subscription) is { } session
-            && await client.AskAsync(new GetSubscription(subscription!), context.RequestAborted) is { Value: { } view }
-            && LinkReader.MatchesContact(CustomerSession.GetLink(session)!, view)
             && CustomerSession.Extend(session, clock.GetUtcNow()) is { } next)
         {
             await Session.AddAsync(context, next);

@@ -33,7 +33,7 @@ internal sealed record LinkReader(
             return Error(StatusCodes.Status410Gone, "The subscription for this link no longer exists. Request a new link.");
         }
 
-        if (!MatchesContact(link, view))
+        if (!link.MatchesContact(view))
         {
             return Error(
                 StatusCodes.Status410Gone,
@@ -42,7 +42,7 @@ internal sealed record LinkReader(
 
         try
         {
-            return await Revocations.ReadAsync(link.SubscriptionId) != link.Revocations
+            return await Revocations.ReadAsync(link.SubscriptionId, cancellation) != link.Revocations
                 ? Error(StatusCodes.Status410Gone, Expired)
                 : (
                     new OpenedLink(
@@ -57,12 +57,6 @@ internal sealed record LinkReader(
                 "The service is temporarily unavailable. Open the link again in a moment.");
         }
     }
-
-    /// <summary>
-    /// Whether <paramref name="link"/> still applies: an emailed link is void once the contact address changes.
-    /// </summary>
-    public static bool MatchesContact(CustomerLink link, SubscriptionView view) =>
-        link.Contact is null || link.Contact == CustomerLinks.HashContact(view);
 
     private static (OpenedLink? Opened, IResult? Error) Error(int status, string text) =>
         (null, CustomerLinkEndpoints.Page(status, text));

@@ -84,7 +84,7 @@ internal static class SignInEndpoints
         }
     }
 
-    private static async Task<IResult> SignOutAsync(HttpContext context, SessionValidator sessions, ApiKeyRing keys)
+    private static async Task<IResult> SignOutAsync(HttpContext context, SignOuts signOuts, ApiKeyRing keys)
     {
         if (keys.IsEmpty)
         {
@@ -94,7 +94,7 @@ internal static class SignInEndpoints
         var left = Session.FindStaff(context.User) is null
             ? CustomerSession.GetSubscriptions(context.User).FirstOrDefault()
             : null;
-        sessions.SignOut(context.User);
+        await signOuts.AddAsync(context.User);
         await context.SignOutAsync(Session.SchemeName);
         return Results.LocalRedirect(
             PageForms.UrlFor(

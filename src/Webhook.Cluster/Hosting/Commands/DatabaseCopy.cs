@@ -34,7 +34,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         .. TableCopy.JournalTables.ExceptBy(LeftOut, table => table.Name),
         SubscriptionListTable.Definition, RejectionTable.Definition, RejectionCounts.Definition, HashKeys.Definition,
         SweepTable.Definition, CheckpointTable.Definition, LinkRevocations.Definition, AuditTable.Definition,
-        CustomerOutageTable.Definition, ContactTable.Definition,
+        CustomerOutageTable.Definition, ContactTable.Definition, SignOutTable.Definition,
     ];
 
     public IDatabaseVerifier Verifier { get; } = Node.CreateVerifier(options, source.Folder);
@@ -109,6 +109,12 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         var counts = new Dictionary<string, long>();
         foreach (var table in Copied)
         {
+            // compat: 0.20
+            if (table == SignOutTable.Definition && !await reader.HasTableAsync(table.Name, cancellation))
+            {
+                continue;
+            }
+
             // The rows are read through an index, so a corrupt index must not supply the count too.
             var total = await CountAsync(reader, $"{table.Name} NOT INDEXED", cancellation);
             await copy.ReplaceAsync(table, rows => onProgress(new CopyProgress(table.Name, rows, total)), cancellation);

@@ -2,6 +2,8 @@ using Microsoft.AspNetCore.Authorization;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Domain.Commands;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
@@ -19,8 +21,8 @@ internal static class SecuritySetup
         services.AddSingleton(s => new SecretVault(
             () => keys.Load(s.GetRequiredService<ILoggerFactory>()), s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(options.Remoting.Tls).AddSingleton<HttpsCertificate>();
-        services.AddSingleton(new ApiKeyRing(options.ApiKeys)).AddSingleton<CustomerLinks>().AddSingleton<LinkRevocations>()
-            .AddSingleton<SessionValidator>();
+        services.AddSingleton(new ApiKeyRing(options.ApiKeys)).AddSingleton<CustomerLinks>().AddSingleton<LinkRevocations>();
+        services.AddSessions(hasKeys: options.ApiKeys.Length > 0);
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
             .AddHostedService(s => s.GetRequiredService<AuditWriter>());
         services.DisableAutomaticForwarding();
@@ -28,5 +30,18 @@ internal static class SecuritySetup
         services.AddWebhookAuthentication();
         services.AddWebhookPolicies();
         return services.AddSingleton<IAuthorizationHandler, CustomerAccessHandler>();
+    }
+
+    private static void AddSessions(this IServiceCollection services, bool hasKeys)
+    {
+        services.AddSingleton<SignOutTable>().AddSingleton<SignOuts>();
+        services.AddSingleton(s => ActivatorUtilities.CreateInstance<SessionValidator>(
+            s,
+            (string id, CancellationToken cancellation) =>
+                s.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription(id), cancellation)));
+        if (hasKeys)
+        {
+            services.AddHostedService(s => s.GetRequiredService<SignOuts>());
+        }
     }
 }

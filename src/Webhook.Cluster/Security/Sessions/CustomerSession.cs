@@ -17,6 +17,7 @@ internal static class CustomerSession
     private const string RevocationsClaim = "revocations";
     private const string LinkExpiryClaim = "link_end";
     private const string ContactClaim = "contact";
+    private const string UncheckedClaim = "unchecked";
 
     public static ClaimsIdentity Create(CustomerLink link, DateTimeOffset linkExpiry, DateTimeOffset now) => new(
         [
@@ -78,6 +79,22 @@ internal static class CustomerSession
     /// </summary>
     public static bool IsCustomer(ClaimsPrincipal user, string subscription) =>
         !user.IsInRole(nameof(ApiRole.Operator)) && Find(user, subscription) is not null;
+
+    /// <summary>
+    /// Whether the latest check could not tell if <paramref name="session"/> has ended. The session grants nothing meanwhile.
+    /// </summary>
+    public static bool IsUnchecked(ClaimsIdentity? session) => session?.FindFirst(UncheckedClaim) is not null;
+
+    /// <summary>Whether <paramref name="user"/> is a customer with a session that could not be checked.</summary>
+    public static bool IsPortalUnavailable(ClaimsPrincipal user) =>
+        !Policies.CanViewAll(user) && user.Identities.Any(IsUnchecked);
+
+    /// <summary>Returns a copy of <paramref name="session"/> with the result of its latest check.</summary>
+    public static ClaimsIdentity Mark(ClaimsIdentity session, bool isUnchecked)
+    {
+        var claims = session.Claims.Where(claim => claim.Type != UncheckedClaim);
+        return new ClaimsIdentity(isUnchecked ? claims.Append(new Claim(UncheckedClaim, "")) : claims, Session.SchemeName);
+    }
 
     // compat: 0.3
     /// <summary>Returns 0 if the claim is missing. Sessions created by version 0.3.0 have no revocation count.</summary>

@@ -26,6 +26,9 @@ internal static class Session
     /// <summary>How long before session expiry pages warn the user and offer to extend the session.</summary>
     public static readonly TimeSpan ExpiryWarning = TimeSpan.FromMinutes(5);
 
+    /// <summary>How long a request waits for the database to check or end a session.</summary>
+    public static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>Limits the size of the cookie, which is sent with every request. The oldest link session is evicted.</summary>
     private const int MaxLinks = 10;
 
@@ -40,13 +43,24 @@ internal static class Session
 
     /// <summary>
     /// Updates a staff session to its key's current name and role. Returns null if the key or the single sign-on provider is no
-    /// longer configured.
+    /// longer configured, or if the key's new role cannot use the dashboard.
     /// </summary>
-    public static ClaimsIdentity? Renew(ClaimsIdentity session, ApiKeyRing keys, SignInOptions signIn) =>
-        session.FindFirst(FingerprintClaim) is not { Value: var fingerprint } ? null
-        : fingerprint == signIn.Fingerprint ? session
-        : keys.FindByFingerprint(fingerprint) is { } key ? CreateIdentity(key, GetId(session)!, GetExpiry(session))
-        : null;
+    public static ClaimsIdentity? Renew(ClaimsIdentity session, ApiKeyRing keys, SignInOptions signIn)
+    {
+        if (session.FindFirst(FingerprintClaim) is not { Value: var fingerprint })
+        {
+            return null;
+        }
+
+        if (fingerprint == signIn.Fingerprint)
+        {
+            return session;
+        }
+
+        return keys.FindByFingerprint(fingerprint) is { Role: not (ApiRole.Reader or ApiRole.Sender) } key
+            ? CreateIdentity(key, GetId(session)!, GetExpiry(session))
+            : null;
+    }
 
     public static string NewId() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
@@ -78,16 +92,22 @@ internal static class Session
 
     /// <summary>
     /// Adds <paramref name="session"/> to the browser's cookie. It replaces the previous staff session, or the previous session
-    /// for the same subscription.
+    /// for the same subscription, and takes over its id. A sign-out then also ends the pages and copies of the previous session.
     /// </summary>
     public static async Task AddAsync(HttpContext context, ClaimsIdentity session)
     {
         var link = CustomerSession.GetLink(session)?.SubscriptionId;
         // Authenticate explicitly: the OpenID Connect callback is not a page, so the cookie has not been read yet.
         var user = (await context.AuthenticateAsync(SchemeName)).Principal;
-        var others = (user?.Identities ?? [])
-            .Where(other => other.AuthenticationType == SchemeName && CustomerSession.GetLink(other)?.SubscriptionId != link)
-            .Append(session).ToList();
+        var others = (user?.Identities ?? []).Where(other => other.AuthenticationType == SchemeName).ToList();
+        if (others.Find(other => CustomerSession.GetLink(other)?.SubscriptionId == link) is { } previous)
+        {
+            others.Remove(previous);
+            session.RemoveClaim(session.FindFirst(ClaimTypes.NameIdentifier));
+            session.AddClaim(new Claim(ClaimTypes.NameIdentifier, GetId(previous)!));
+        }
+
+        others.Add(session);
         // The staff session goes first, because the first identity provides the user's name.
         await context.SignInAsync(
             SchemeName,

@@ -2,6 +2,7 @@ using System.IO.Compression;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
+using Webhook.Cluster.Api;
 
 namespace Webhook.Cluster.Security;
 
@@ -11,8 +12,11 @@ namespace Webhook.Cluster.Security;
 /// </summary>
 internal static class SessionCookie
 {
+    private const string ReloadSeconds = "5";
+
     public static void Configure(
-        CookieAuthenticationOptions options, ApiKeyRing keys, SessionValidator sessions, IDataProtectionProvider protection)
+        CookieAuthenticationOptions options, ApiKeyRing keys, SessionValidator sessions, IDataProtectionProvider protection,
+        HttpOptions http)
     {
         options.Cookie.Name = "webhook-session";
         options.TicketDataFormat = new SecureDataFormat<AuthenticationTicket>(
@@ -25,6 +29,11 @@ internal static class SessionCookie
         // WebSockets. This is safe because no GET changes anything.
         options.Cookie.SameSite = SameSiteMode.Lax;
         options.Cookie.SecurePolicy = CookieSecurePolicy.SameAsRequest;
+        options.Events.OnSigningIn = context =>
+        {
+            context.CookieOptions.Secure |= IsForHttpsHost(context.Request, http.PublicUrl);
+            return Task.CompletedTask;
+        };
         options.ExpireTimeSpan = Session.Lifetime;
         options.SlidingExpiration = false;
         options.LoginPath = Session.SignInPath;
@@ -32,15 +41,33 @@ internal static class SessionCookie
         options.Events.OnValidatePrincipal = context => ValidateAsync(context, sessions);
         var toSignIn = options.Events.OnRedirectToLogin;
         options.Events.OnRedirectToLogin = context => HadPortalSession(context) ? RedirectToLink(context) : toSignIn(context);
-        options.Events.OnRedirectToAccessDenied = context =>
-            HadPortalSession(context) ? RedirectToLink(context) : Forbid(context);
+        options.Events.OnRedirectToAccessDenied = DenyAsync;
         // Without API keys, the dashboard needs no authentication, just like the API.
         options.ForwardAuthenticate = keys.IsEmpty ? ApiKeyHandler.SchemeName : null;
     }
 
-    /// <summary>Returns 403 instead of redirecting, since signing in again would not help.</summary>
-    private static Task Forbid(RedirectContext<CookieAuthenticationOptions> context)
+    /// <summary>Behind a proxy that is not trusted, a request seems to use HTTP. Cookies ignore the port.</summary>
+    private static bool IsForHttpsHost(HttpRequest request, string? publicUrl) =>
+        Uri.TryCreate(publicUrl, UriKind.Absolute, out var url)
+        && url.Scheme == Uri.UriSchemeHttps
+        && Uri.TryCreate($"https://{request.Host.ToUriComponent()}", UriKind.Absolute, out var requested)
+        && string.Equals(url.IdnHost, requested.IdnHost, StringComparison.OrdinalIgnoreCase);
+
+    private static Task DenyAsync(RedirectContext<CookieAuthenticationOptions> context)
     {
+        if (CustomerSession.IsPortalUnavailable(context.HttpContext.User))
+        {
+            context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            context.Response.Headers["Refresh"] = ReloadSeconds;
+            return Task.CompletedTask;
+        }
+
+        if (HadPortalSession(context))
+        {
+            return RedirectToLink(context);
+        }
+
+        // Signing in again would not help.
         context.Response.StatusCode = StatusCodes.Status403Forbidden;
         return Task.CompletedTask;
     }

@@ -1,53 +1,28 @@
-using System.Collections.Concurrent;
 using System.Security.Claims;
-using Microsoft.AspNetCore.Components.Authorization;
-using Microsoft.AspNetCore.Components.Server;
+using Webhook.Domain.Commands;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary>
-/// Checks on every request that sessions are still valid. Sign-outs are tracked per node: a cookie copied before the sign-out is
-/// rejected by this node, but other nodes accept it until it expires or its API key is rotated.
-/// </summary>
+/// <summary>Checks on every request that sessions are still valid.</summary>
 internal sealed class SessionValidator(
-    ApiKeyRing keys, SignInOptions signIn, LinkRevocations revocations, TimeProvider clock)
+    ApiKeyRing keys, SignInOptions signIn, SignOuts signOuts, LinkRevocations revocations,
+    Func<string, CancellationToken, Task<Result<SubscriptionView>>> readSubscription, TimeProvider clock)
 {
-    private readonly ConcurrentDictionary<string, DateTimeOffset> _signedOut = new(StringComparer.Ordinal);
-
-    public void SignOut(ClaimsPrincipal user)
+    private enum Access
     {
-        foreach (var expired in _signedOut.Where(s => s.Value <= clock.GetUtcNow()))
-        {
-            _signedOut.TryRemove(expired);
-        }
-
-        foreach (var session in user.Identities)
-        {
-            if (Session.GetId(session) is { } id)
-            {
-                _signedOut[id] = Session.GetExpiry(session);
-            }
-        }
+        Valid,
+        Ended,
+        Unknown,
     }
 
     /// <summary>
-    /// Returns <paramref name="user"/> with only its valid sessions, updated to the current configuration of their keys. An
-    /// identity without a session (on a node without API keys) is kept as is.
+    /// Returns <paramref name="user"/> without the sessions that have ended, updated to the current configuration of their keys.
+    /// A portal session that cannot be checked stays, but is <see cref="CustomerSession.IsUnchecked"/>. An identity without a
+    /// session (on a node without API keys) is kept as is.
     /// </summary>
-    public async Task<ClaimsPrincipal> RevalidateAsync(ClaimsPrincipal user)
-    {
-        var live = new List<ClaimsIdentity>();
-        foreach (var session in user.Identities)
-        {
-            if (await RevalidateAsync(session) is { } valid)
-            {
-                live.Add(valid);
-            }
-        }
-
-        return new ClaimsPrincipal(live);
-    }
+    public async Task<ClaimsPrincipal> RevalidateAsync(ClaimsPrincipal user) =>
+        new((await Task.WhenAll(user.Identities.Select(RevalidateAsync))).OfType<ClaimsIdentity>());
 
     private async Task<ClaimsIdentity?> RevalidateAsync(ClaimsIdentity session)
     {
@@ -56,49 +31,52 @@ internal sealed class SessionValidator(
             return session;
         }
 
-        if (_signedOut.ContainsKey(id) || Session.GetExpiry(session) <= clock.GetUtcNow())
+        if (Session.GetExpiry(session) <= clock.GetUtcNow())
         {
             return null;
         }
 
-        return CustomerSession.GetLink(session) is not { } link ? Session.Renew(session, keys, signIn)
-            : await IsValidAsync(link) ? session
-            : null;
+        if (CustomerSession.GetLink(session) is not { } link)
+        {
+            return await signOuts.ContainsStaffAsync(session) ? null : Session.Renew(session, keys, signIn);
+        }
+
+        var access = await TryCheckAsync(id, link);
+        return access == Access.Ended ? null : CustomerSession.Mark(session, isUnchecked: access == Access.Unknown);
     }
 
-    private async Task<bool> IsValidAsync(CustomerLink link)
+    private async Task<Access> TryCheckAsync(string id, CustomerLink link)
     {
+        using var timeout = new CancellationTokenSource(Session.CheckTimeout);
         try
         {
-            return await revocations.CountAsync(link.SubscriptionId, known: link.Revocations) == link.Revocations;
+            // A driver may take longer to cancel a query.
+            return await CheckAsync(id, link, timeout.Token).WaitAsync(timeout.Token);
         }
-        catch (Exception e) when (Database.IsFault(e))
+        catch (Exception e) when (e is OperationCanceledException || Database.IsFault(e))
         {
-            // Fail closed: the link may have been revoked.
-            return false;
+            return Access.Unknown;
         }
     }
-}
 
-/// <summary>
-/// Revalidates the sessions of an open Blazor page, which makes no HTTP requests that would detect an expired session.
-/// </summary>
-internal sealed class SessionRevalidator(SessionValidator sessions, ILoggerFactory logs)
-    : RevalidatingServerAuthenticationStateProvider(logs)
-{
-    protected override TimeSpan RevalidationInterval => TimeSpan.FromSeconds(2);
-
-    protected override async Task<bool> ValidateAuthenticationStateAsync(
-        AuthenticationState authenticationState, CancellationToken cancellationToken)
+    private async Task<Access> CheckAsync(string id, CustomerLink link, CancellationToken cancellation)
     {
-        var user = await sessions.RevalidateAsync(authenticationState.User);
-        if (user.Identities.Any() && user.Identities.Count() < authenticationState.User.Identities.Count())
+        if (await signOuts.ContainsCustomerAsync(id, cancellation)
+            || await revocations.ReadAsync(link.SubscriptionId, cancellation) != link.Revocations)
         {
-            // Some sessions have ended; the page continues with the rest.
-            SetAuthenticationState(Task.FromResult(new AuthenticationState(user)));
-            return true;
+            return Access.Ended;
         }
 
-        return user.Identities.Any();
+        if (link.Contact is null)
+        {
+            return Access.Valid;
+        }
+
+        return await readSubscription(link.SubscriptionId, cancellation) switch
+        {
+            { Value: { } view } => link.MatchesContact(view) ? Access.Valid : Access.Ended,
+            { Rejection.Reason: CommandError.NotFound } => Access.Ended,
+            _ => Access.Unknown,
+        };
     }
 }

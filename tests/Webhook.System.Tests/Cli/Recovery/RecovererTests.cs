@@ -46,6 +46,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         Assert.Empty(await QueuedAsync(node, "erased"));
         Assert.Contains("subscription_id = 'dropped' AND event_id IN ('after-backup')", output, StringComparison.Ordinal);
         Assert.DoesNotContain("ann@", output, StringComparison.Ordinal);
+        Assert.Matches(@"(?s)new link[^\n]*\n  invited\s.*  unlinked\s", output);
+        Assert.DoesNotContain("moved", report.Unlinked);
         var revocations = node.Services.GetRequiredService<LinkRevocations>();
         foreach (var id in new[] { "unlinked", "invited", "transferred", "moved" })
         {

@@ -33,7 +33,15 @@ public static class DurableFiles
     /// <param name="content">The whole content.</param>
     /// <param name="ownerOnly">Whether to deny other users access.</param>
     /// <exception cref="IOException">The file cannot be written.</exception>
-    public static void Write(string path, ReadOnlySpan<byte> content, bool ownerOnly = false)
+    public static void Write(string path, ReadOnlySpan<byte> content, bool ownerOnly = false) =>
+        Write(path, content, ownerOnly, keepsOwner: false);
+
+    /// <summary>Replaces a private file atomically. On Linux, it keeps its owner and mode, even if root does this.</summary>
+    /// <exception cref="IOException">The file cannot be written.</exception>
+    public static void Replace(string path, ReadOnlySpan<byte> content) =>
+        Write(path, content, ownerOnly: true, keepsOwner: true);
+
+    private static void Write(string path, ReadOnlySpan<byte> content, bool ownerOnly, bool keepsOwner)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (ownerOnly && !OperatingSystem.IsWindows())
@@ -46,6 +54,11 @@ public static class DurableFiles
         {
             using (var file = new FileStream(temporary, options))
             {
+                if (keepsOwner && OperatingSystem.IsLinux())
+                {
+                    FileOwner.Copy(path, file.SafeFileHandle);
+                }
+
                 file.Write(content);
                 file.Flush(flushToDisk: true);
             }

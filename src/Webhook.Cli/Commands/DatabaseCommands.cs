@@ -1,12 +1,14 @@
 using System.CommandLine;
+using System.Security.Cryptography;
 using Webhook.Cli.Recovery;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
-/// <summary><c>database migrate | verify | recover | copy | repair | remove | add-key</c>.</summary>
+/// <summary><c>database migrate | verify | recover | copy | repair | remove | add-key | encrypt-keys</c>.</summary>
 internal static class DatabaseCommands
 {
     private static readonly Argument<string> Id = new("id") { Description = "Subscription id" };
@@ -40,6 +42,9 @@ internal static class DatabaseCommands
                     Confirmation.Yes,
                 },
                 "add a key", AddKeyAsync),
+            OnNode(
+                new("encrypt-keys", "Encrypt older keys with the secrets certificate. Takes a node's settings; stop all nodes"),
+                "encrypt the keys", EncryptKeysAsync),
         };
 
         Command OnNode(Command command, string goal, Work work)
@@ -71,7 +76,7 @@ internal static class DatabaseCommands
         }
         catch (Exception e) when (
             e is InvalidSettingsException or DeclinedException or InvalidDataException or IOException
-                or UnauthorizedAccessException)
+                or UnauthorizedAccessException or CryptographicException)
         {
             return Fail(e.Message);
         }
@@ -113,6 +118,21 @@ internal static class DatabaseCommands
                 : Succeed(
                     "No key was added, because nodes with these settings do not need one. If your node does, run this command "
                         + "in the folder that has the node's settings."));
+    }
+
+    private static async Task<int> EncryptKeysAsync(IServiceProvider node, ParseResult parsed, CancellationToken cancellation)
+    {
+        var (encrypted, unreadable) = await node.GetRequiredService<IKeyEncryption>().RunAsync(cancellation);
+        if (unreadable.Count > 0)
+        {
+            Console.Error.WriteLine($"Warning: Skipped the keys that cannot be read: {string.Join(", ", unreadable)}.");
+        }
+
+        return Succeed(
+            encrypted == 0
+                ? "No unencrypted key was found. Nothing was changed."
+                : $"Encrypted {CountText.Count(encrypted, "key")}. Every node and every restore now needs the secrets "
+                    + "certificate. Earlier backups still have unencrypted keys, so take a new backup, and delete them.");
     }
 
     private static int Succeed(string message)

@@ -65,9 +65,8 @@ internal static class DatabaseCopyCommand
         if (result.HasUnprotectedKeys)
         {
             Console.WriteLine(
-                "Warning: Keys that were created without a secrets certificate are now in the database, unencrypted. Anyone "
-                    + "who can read it or its backups can decrypt the secrets, so restrict access. "
-                    + "Webhook:Secrets:CertificatePath protects only new keys.");
+                "Warning: The encryption keys are now in the database, unencrypted. Set Webhook:Secrets:CertificatePath, and run "
+                    + "\"database encrypt-keys\" before you start the new nodes.");
         }
 
         Console.WriteLine("The copy is complete. Never start the old node on SQLite again: its events would not reach the copy.");

@@ -77,6 +77,7 @@ internal static class HelpExamples
         "webhook database repair",
         "webhook database remove customer-1",
         "webhook database add-key --Webhook:Secrets:CertificatePath=new/secrets.pfx",
+        "webhook database encrypt-keys --Webhook:Secrets:CertificatePath=secrets.pfx",
         "webhook health",
         "webhook health --live --url http://node-1:8080",
         "webhook mail test you@example.com",

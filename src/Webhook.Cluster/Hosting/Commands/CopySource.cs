@@ -73,7 +73,7 @@ internal sealed class CopySource(string file)
         }
     }
 
-    /// <summary>Throws unless a node with <paramref name="secrets"/> can read every key.</summary>
+    /// <summary>Throws unless a node with <paramref name="secrets"/> can read every key. Encrypts them if it can.</summary>
     public List<KeyRecord> ReadKeys(SecretsOptions secrets)
     {
         var folder = Path.Combine(Folder, KeyRing.FolderName);
@@ -95,7 +95,8 @@ internal sealed class CopySource(string file)
                     + "node's certificate to Webhook:Secrets. If the key is lost for good, move the file out of its folder.");
         }
 
-        return KeyRecord.Create(Path.GetFileNameWithoutExtension(path), KeyReader.TryParse(xml)!);
+        var key = KeyEncryption.TryEncrypt(xml, secrets) ?? KeyReader.TryParse(xml)!;
+        return KeyRecord.Create(Path.GetFileNameWithoutExtension(path), key);
     }
 
     /// <summary>Uses a new connection, because one that found the file unused never sees later writes.</summary>

@@ -16,5 +16,6 @@ internal static class DatabaseSetup
             .AddSingleton<SchemaCreationService>()
             .AddHostedService(s => s.GetRequiredService<SchemaCreationService>())
             .AddSingleton<ITableCreator>(s => s.GetRequiredService<SchemaCreationService>())
+            .AddSingleton<IKeyEncryption, KeyEncryptionCommand>()
             .AddSingleton<IDatabaseRepair, DatabaseRepair>();
 }

@@ -69,6 +69,27 @@ internal sealed class DatabaseKeyRepository(Database database, Func<IReadOnlyLis
         _known[name] = record;
     }
 
+    /// <inheritdoc />
+    public int Replace(Func<string, XElement?> replace)
+    {
+        // Cryptography comes first, because on a busy machine it could exceed the idle transaction timeout.
+        ReadAll();
+        var replaced = _known.Values
+            .Select(old => replace(old.Xml) is { } key ? KeyRecord.Create(old.Name, key) : null).OfType<KeyRecord>().ToList();
+        using var connection = Connect();
+        using var transaction = connection.BeginTransaction();
+        foreach (var record in replaced)
+        {
+            connection.Execute(
+                $"UPDATE {Name} SET xml = @xml WHERE name = @name",
+                new DataParameter("xml", record.Xml), new DataParameter("name", record.Name));
+        }
+
+        transaction.Commit();
+        replaced.ForEach(record => _known[record.Name] = record);
+        return replaced.Count;
+    }
+
     private DataConnection Connect()
     {
         // Data Protection calls this synchronously. Task.Run avoids a deadlock on Blazor's synchronization context.

@@ -99,6 +99,9 @@ public sealed class KeyRing : IXmlRepository
         _store.Add(name, key);
     }
 
+    /// <summary>Encrypts the keys that were created without a certificate, and returns their number.</summary>
+    internal int EncryptKeys() => _store.Replace(xml => KeyEncryption.TryEncrypt(xml, _options));
+
     /// <summary>
     /// Builds a new service provider on each call, because Data Protection caches the key ring for a day and callers need the
     /// current keys.

@@ -28,7 +28,7 @@ internal sealed class KeyRingInitializer(KeyRing keys, SecretVault vault, ILogge
             {
                 log.LogWarning(
                     "Encryption keys created before Webhook:Secrets:CertificatePath was set are still unencrypted in {Place}. "
-                        + "Anyone who can read them and the database can decrypt the secrets that they protect. Restrict access",
+                        + "Stop all nodes, and run \"webhook database encrypt-keys\"",
                     location);
             }
         }

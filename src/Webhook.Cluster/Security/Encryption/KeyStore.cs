@@ -12,6 +12,9 @@ internal interface IKeyStore
     IReadOnlyList<string> ReadAll();
 
     void Add(string name, XElement key);
+
+    /// <summary>Atomically replaces each key for which <paramref name="replace"/> returns one. Returns their number.</summary>
+    int Replace(Func<string, XElement?> replace);
 }
 
 /// <summary>Stores each key in its own file.</summary>
@@ -24,6 +27,21 @@ internal sealed class KeyFolder(string path) : IKeyStore
     /// <summary>Syncs the file. Data Protection's repository does not, so a power failure could destroy the key.</summary>
     public void Add(string name, XElement key) =>
         DurableFiles.Write(Path.Combine(Create().FullName, $"{name}.xml"), Encoding.UTF8.GetBytes($"{key}"), ownerOnly: true);
+
+    public int Replace(Func<string, XElement?> replace)
+    {
+        var count = 0;
+        foreach (var file in new DirectoryInfo(path).GetFiles("*.xml"))
+        {
+            if (replace(Read(file)) is { } key)
+            {
+                DurableFiles.Replace(file.FullName, Encoding.UTF8.GetBytes($"{key}"));
+                count++;
+            }
+        }
+
+        return count;
+    }
 
     /// <summary>Creates the folder, for its owner only, unless it exists.</summary>
     public DirectoryInfo Create() => DurableFiles.CreateFolder(path, ownerOnly: true);

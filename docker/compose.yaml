@@ -1,4 +1,4 @@
-# Three nodes, PostgreSQL, a sample endpoint and a sample sender.
+# For trials only: three nodes, PostgreSQL, a sample endpoint and a sample sender.
 #   cp docker/.env.example docker/.env     then fill in every variable
 #   docker compose --file docker/compose.yaml up --build --wait
 name: webhook-actors
@@ -26,12 +26,16 @@ x-node-environment: &node-environment
   Webhook__Http__Url: http://0.0.0.0:8080
   Webhook__Remoting__HostName: 0.0.0.0
   Webhook__Remoting__Port: "4053"
+  # For trials only: every container on this network can read and send events. In production, set Remoting:Tls.
+  Webhook__Remoting__AllowPlaintext: "true"
   # Every node is a seed node, so any of them can bootstrap the cluster or rejoin while another is down.
   Webhook__Cluster__SeedNodes__0: akka.tcp://webhook@node-1:4053
   Webhook__Cluster__SeedNodes__1: akka.tcp://webhook@node-2:4053
   Webhook__Cluster__SeedNodes__2: akka.tcp://webhook@node-3:4053
   Webhook__Persistence__Provider: PostgreSQL.15
   Webhook__Persistence__ConnectionString: Host=postgres;Database=webhook;Username=webhook;Password=${POSTGRES_PASSWORD:?set it in docker/.env}
+  # For trials only: a copy of the database can decrypt its secrets. In production, set Secrets:CertificatePath.
+  Webhook__Secrets__AllowUnencryptedKeys: "true"
   Webhook__ApiKeys__0__Name: operations
   Webhook__ApiKeys__0__Key: ${OPERATOR_KEY:?set it in docker/.env}
   Webhook__ApiKeys__0__Role: operator

@@ -91,7 +91,15 @@ internal sealed class CertificateAuthority : IDisposable
     /// <summary>
     /// Issues a certificate that expires a year after <paramref name="now"/>, or with the CA if that is sooner.
     /// </summary>
-    internal string Issue(string name, DateTimeOffset now)
+    internal string Issue(string name, DateTimeOffset now) =>
+        Issue(name, now, ShortensCertificates(now) ? ExpiresAt : now.AddYears(1));
+
+    /// <summary>Issues a certificate that expires with the CA, and so never needs a renewal.</summary>
+    public string IssueUntilExpiry(string name) => Issue(name, DateTimeOffset.UtcNow, ExpiresAt);
+
+    public void Dispose() => _certificate.Dispose();
+
+    private string Issue(string name, DateTimeOffset now, DateTimeOffset expiresAt)
     {
         if (ExpiresAt <= now)
         {
@@ -109,16 +117,12 @@ internal sealed class CertificateAuthority : IDisposable
         names.AddDnsName("localhost");
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
-        using var issued = request.Create(
-            _certificate, now.AddHours(-1), ShortensCertificates(now) ? ExpiresAt : now.AddYears(1),
-            RandomNumberGenerator.GetBytes(SerialBytes));
+        using var issued = request.Create(_certificate, now.AddHours(-1), expiresAt, RandomNumberGenerator.GetBytes(SerialBytes));
         using var withKey = issued.CopyWithPrivateKey(rsa);
         var path = PathOf(_folder, name);
         DurableFiles.Write(path, withKey.Export(X509ContentType.Pkcs12, _password), ownerOnly: true);
         return path;
     }
-
-    public void Dispose() => _certificate.Dispose();
 
     private static CertificateRequest CreateRequest(string subject, RSA key) =>
         new(subject, key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);

@@ -35,4 +35,7 @@ public sealed class RemotingOptions
 
     /// <summary>The mutual TLS settings. Without them, remoting is unencrypted and unauthenticated.</summary>
     public TlsOptions Tls { get; set; } = new();
+
+    /// <summary>Whether the node may listen beyond loopback without <see cref="Tls"/>.</summary>
+    public bool AllowPlaintext { get; set; }
 }

@@ -79,7 +79,8 @@ public static partial class Node
     /// <param name="args">Settings as command-line arguments.</param>
     /// <param name="replace">Registers the replacement services.</param>
     /// <param name="isOwnProcess">
-    /// Whether the node is alone in its process, which may then be killed after a long process pause.
+    /// Whether the process exists to serve as this node. <see cref="ServingRules"/> then apply, and the process may be killed
+    /// after a long pause.
     /// </param>
     /// <param name="argumentsOnly">Whether to ignore settings files and environment variables.</param>
     /// <param name="adjust">Overrides options before they are validated.</param>
@@ -93,6 +94,7 @@ public static partial class Node
         Addresses.RequireListenFamily(options.Remoting);
         if (isOwnProcess)
         {
+            ServingRules.Require(options);
             SettingsInventory.Record(builder.Configuration, options.Http.Url);
         }
 

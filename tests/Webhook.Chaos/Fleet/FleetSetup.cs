@@ -1,4 +1,5 @@
 using System.Net;
+using System.Reflection;
 using System.Security.Cryptography;
 using Webhook.Chaos.Commands;
 using Webhook.Harness.Databases;
@@ -29,7 +30,7 @@ internal static class FleetSetup
                 .. network is null ? Array.Empty<string>() : [$"--Webhook:Delivery:AllowedNetworks:1={network.Network}"],
             ],
         }).Select(setup => setup with { Program = settings.Program ?? setup.Program }).ToList();
-        return WithSeedNodes(setups);
+        return WithSeedNodes(network is null ? setups : setups.ConvertAll(WithoutCertificates));
     }
 
     /// <summary>Nodes on loopback that log only warnings and errors.</summary>
@@ -41,6 +42,16 @@ internal static class FleetSetup
             LogLevel = "Warning",
             Settings = settings,
         })]);
+
+    /// <summary>Beyond loopback, a node needs these opt-outs. Versions before 0.21.0 refuse them as unknown settings.</summary>
+    private static NodeSetup WithoutCertificates(NodeSetup setup)
+    {
+        var assembly = Path.Combine(Path.GetDirectoryName(setup.Program)!, "Webhook.Cluster.dll");
+        string[] optOuts = ["--Webhook:Remoting:AllowPlaintext=true", "--Webhook:Secrets:AllowUnencryptedKeys=true"];
+        return AssemblyName.GetAssemblyName(assembly).Version < new Version(0, 21)
+            ? setup
+            : setup with { Settings = [.. setup.Settings, .. optOuts] };
+    }
 
     private static IEnumerable<NodeSetup> WithSeedNodes(List<NodeSetup> setups)
     {

@@ -82,6 +82,7 @@ public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNod
         using var node = new NodeProcess(new NodeSetup
         {
             Launcher = [.. Linux.Unshare, "--pid", "--fork", "--mount-proc", "--kill-child"],
+            OperatorKey = "an-operator-key-for-this-test",
             Settings =
             [
                 $"--Webhook:Http:Url=https://127.0.0.1:{port}", $"--Kestrel:Certificates:Default:Path={authority.Issue("webhooks.example.com")}",

@@ -36,7 +36,11 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
         using var node = new NodeProcess(new NodeSetup
         {
             Launcher = [.. Linux.Unshare, "--net", "sh", "-ec", networks],
-            Settings = ["--Webhook:Remoting:HostName=0.0.0.0", "--Webhook:Remoting:PublicNetwork=10.2.0.0/16"],
+            Settings =
+            [
+                "--Webhook:Remoting:HostName=0.0.0.0", "--Webhook:Remoting:PublicNetwork=10.2.0.0/16",
+                "--Webhook:Remoting:AllowPlaintext=true",
+            ],
         });
         await node.StartAsync(untilReady: false);
         await Eventually.TrueAsync(

@@ -37,19 +37,17 @@ public sealed class OpenIdSignInTests : IDisposable
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task Configured_role_names_replace_the_default_names()
+    public async Task Only_configured_role_names_grant_access()
     {
         using var provider = await OpenIdProvider.StartAsync($"{_url}/sign-in/callback");
         await using var node = await StartNodeAsync(
-            provider, "--Webhook:SignIn:OperatorRole=admins", "--Webhook:SignIn:SupportRole=agents");
+            provider, "--Webhook:SignIn:OperatorRole=admins", "--Webhook:SignIn:SupportRole=");
         Assert.Equal(HttpStatusCode.Forbidden, (await SignInAsync("operator")).Status);
         Assert.Equal(HttpStatusCode.Forbidden, (await SignInAsync("support")).Status);
         Assert.Equal(HttpStatusCode.Forbidden, (await SignInAsync("helpdesk")).Status);
 
         await SignInAsync("admins");
-        await SignInAsync("agents");
         AssertLogged("admins@", "signed in", "Operator");
-        AssertLogged("agents@", "signed in", "Support");
     }
 
     [Fact]
@@ -146,6 +144,7 @@ public sealed class OpenIdSignInTests : IDisposable
         services => services.AddSingleton<ILoggerProvider>(_log),
         [
             .. KeyedNode.Keys, $"--Webhook:Http:Url={_url}", $"--Webhook:SignIn:Authority={provider.Url}", "--Webhook:SignIn:ClientId=webhook",
+            "--Webhook:SignIn:OperatorRole=operator", "--Webhook:SignIn:SupportRole=support",
             "--Webhook:SignIn:ClientSecret=client-secret-of-this-test", "--Logging:LogLevel:Webhook.Cluster.Api.Security.AuditLog=Information", .. settings,
         ]);
 

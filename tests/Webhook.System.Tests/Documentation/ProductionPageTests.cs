@@ -32,7 +32,9 @@ public sealed class ProductionPageTests
     [Fact]
     public void Single_node_keeps_its_database_in_the_state_directory_of_the_unit()
     {
-        var settings = Written(FirstSettings.ForSingleNode());
+        using var folder = new TempFolder();
+        SingleNodeCreation.Run(folder.Path, TextWriter.Null, keyBits: 2048);
+        var settings = File.ReadAllText(Path.Combine(folder.Path, "appsettings.json"));
 
         AssertValid(settings);
         Assert.Contains($"Data Source=/var/lib/{UnitValue("StateDirectory")}/", settings, StringComparison.Ordinal);
@@ -102,8 +104,9 @@ public sealed class ProductionPageTests
         // The systemd unit supplies the host name.
         var configuration = new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(settings)))
             .AddInMemoryCollection([new("Webhook:Remoting:PublicHostName", "node-1")]).Build();
-        var (_, errors, warnings) = OptionsReader.Read(configuration);
+        var (options, errors, warnings) = OptionsReader.Read(configuration);
         Assert.Empty(errors);
         Assert.Empty(warnings);
+        ServingRules.Require(options!);
     }
 }

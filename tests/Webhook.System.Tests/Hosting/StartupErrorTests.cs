@@ -34,7 +34,16 @@ public sealed class StartupErrorTests : IDisposable
         await FailsAsync(
             "Cannot listen on Webhook:Remoting:HostName and Port",
             "--Webhook:Remoting:HostName=192.0.2.1",
+            "--Webhook:Remoting:AllowPlaintext=true",
             "--Webhook:Remoting:PublicHostName=127.0.0.1");
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Node_that_would_expose_data_exits_before_it_creates_its_database()
+    {
+        await FailsAsync("Webhook:Http:PublicUrl is not local", "--Webhook:Http:PublicUrl=https://webhooks.example.com");
+        Assert.False(File.Exists(_folder.File));
+    }
 
     [Fact]
     public async Task HTTP_port_in_use_is_reported() =>

@@ -89,7 +89,7 @@ public sealed class MailServerTests : IDisposable
             [
                 "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={port}", $"--Webhook:Mail:Tls={tls}",
                 "--Webhook:Mail:From=webhooks@example.com", $"--Webhook:Mail:User={EximServer.User}",
-                $"--Webhook:Mail:Password={EximServer.Password}", "--Webhook:Http:PublicUrl=https://webhooks.example.com",
+                $"--Webhook:Mail:Password={EximServer.Password}", "--Webhook:Http:PublicUrl=https://localhost",
                 .. settings,
             ],
         });

@@ -8,6 +8,20 @@ namespace Webhook.Tests.Packaging;
 /// <summary>Follows the guide for a single container, with local files in place of its volumes.</summary>
 public sealed class SingleContainerTests
 {
+    [Theory]
+    [InlineData("containers.md", "export Webhook__ApiKeys")]
+    [InlineData("container-restore.md", "chmod a+rX ~/restore ~/restore/*.json ~/restore/learners.txt\ndocker run")]
+    public async Task Node_and_its_recovery_mount_a_secrets_certificate_that_the_container_can_read(string page, string start)
+    {
+        using var shell = new OperatorShell();
+        await shell.RunAsync($"umask 077\n{OperatorShell.Block("containers.md", "webhook certificates create")}");
+
+        var mount = Regex.Match(
+            OperatorShell.Block(page, start), @"--volume ""\$PWD/([^:]+):([^:]+):ro"" --env Webhook__Secrets__CertificatePath=\2 ");
+
+        Assert.Equal("644\n", await shell.RunAsync($"stat --format %a '{mount.Groups[1].Value}'"));
+    }
+
     [Fact]
     public async Task Step_that_publishes_remoting_turns_on_TLS_with_files_that_the_container_can_read()
     {

@@ -14,7 +14,7 @@ public sealed class RetentionPeriodTests
     [Fact]
     public void The_manual_states_the_period_of_every_deployment_and_sizes_the_disk_for_it()
     {
-        var installed = (string)FirstSettings.ForSingleNode()["Persistence"]!["Retention"]!;
+        var installed = (string)FirstSettings.ForSingleNode("/etc/webhook")["Persistence"]!["Retention"]!;
         var days = TimeSpan.Parse(installed, CultureInfo.InvariantCulture).Days;
         var page = Repository.Read("docs", "personal-data.md");
 

@@ -181,11 +181,22 @@ internal static partial class OpenIdSignIn
 
     private static string Printable(string name) => new([.. name.Where(c => !char.IsControl(c)).Take(MaxNameLength)]);
 
-    private static ApiRole? RoleOf(ClaimsPrincipal person, SignInOptions settings) =>
-        person.HasClaim(settings.RoleClaim, settings.OperatorRole) ? ApiRole.Operator
-        : settings.HelpdeskRole is { Length: > 0 } helpdesk && person.HasClaim(settings.RoleClaim, helpdesk) ? ApiRole.Helpdesk
-        : person.HasClaim(settings.RoleClaim, settings.SupportRole) ? ApiRole.Support
-        : null;
+    private static ApiRole? RoleOf(ClaimsPrincipal person, SignInOptions settings)
+    {
+        if (Has(settings.OperatorRole))
+        {
+            return ApiRole.Operator;
+        }
+
+        if (Has(settings.HelpdeskRole))
+        {
+            return ApiRole.Helpdesk;
+        }
+
+        return Has(settings.SupportRole) ? ApiRole.Support : null;
+
+        bool Has(string? role) => !string.IsNullOrEmpty(role) && person.HasClaim(settings.RoleClaim, role);
+    }
 
     private static ILogger LogOf(ILoggerFactory logs) => logs.CreateLogger(AuditLog.Category);
 
@@ -200,8 +211,11 @@ internal static partial class OpenIdSignIn
         }
 
         var shown = string.Join(", ", roles.Take(MaxLoggedRoles)) + (roles.Count > MaxLoggedRoles ? ", …" : "");
-        var helpdesk = string.IsNullOrEmpty(settings.HelpdeskRole) ? "not set" : settings.HelpdeskRole;
-        LogMissingRole(log, name, settings.RoleClaim, shown, settings.OperatorRole, helpdesk, settings.SupportRole);
+        LogMissingRole(
+            log, name, settings.RoleClaim, shown, Show(settings.OperatorRole), Show(settings.HelpdeskRole),
+            Show(settings.SupportRole));
+
+        static string Show(string? role) => string.IsNullOrEmpty(role) ? "not set" : role;
     }
 
     [LoggerMessage(

@@ -24,24 +24,23 @@ internal static class FirstSettings
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    public static JsonNode ForSingleNode() => JsonSerializer.SerializeToNode(new
+    public static JsonNode ForSingleNode(string folder) => JsonSerializer.SerializeToNode(new
     {
         Http = new { Url = "http://127.0.0.1:8080" },
+        // Other users of the machine can reach loopback too.
+        Remoting = new { Tls = TlsIn(folder) },
         Persistence = new { ConnectionString = "Data Source=/var/lib/webhook/webhook.db", Retention },
+        Secrets = SecretsIn(folder),
     })!;
 
     public static JsonNode ForCluster(string folder, string[] seedNodes, PersistenceOptions persistence) =>
         JsonSerializer.SerializeToNode(new
         {
             Http = new { Url = "http://0.0.0.0:8080" },
-            Remoting = new
-            {
-                HostName = "0.0.0.0",
-                Tls = new { CertificatePath = $"{folder}/node.pfx", AuthorityPath = $"{folder}/authority.pem" },
-            },
+            Remoting = new { HostName = "0.0.0.0", Tls = TlsIn(folder) },
             Cluster = new { SeedNodes = seedNodes },
             Persistence = new { persistence.Provider, persistence.ConnectionString, Retention },
-            Secrets = new { CertificatePath = $"{folder}/secrets.pfx" },
+            Secrets = SecretsIn(folder),
         })!;
 
     /// <summary>Adds new API keys to the <c>Webhook</c> section, prints them, and creates the file.</summary>
@@ -84,6 +83,11 @@ internal static class FirstSettings
                     + "database.");
         }
     }
+
+    private static object TlsIn(string folder) =>
+        new { CertificatePath = $"{folder}/node.pfx", AuthorityPath = $"{folder}/authority.pem" };
+
+    private static object SecretsIn(string folder) => new { CertificatePath = $"{folder}/secrets.pfx" };
 
     private static JsonArray CreateKeys(TextWriter output)
     {

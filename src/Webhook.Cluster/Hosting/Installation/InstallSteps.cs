@@ -6,8 +6,8 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Hosting.Installation;
 
 /// <summary>
-/// The steps that <c>packaging/install</c> leaves to the program. They are not part of the CLI: the script calls only the program
-/// that it was shipped with.
+/// The steps that <c>packaging/install</c> leaves to the program. They are not part of the CLI: the script calls the program that
+/// it was shipped with. Only a rollback also calls the previous version's <c>check-settings</c>.
 /// </summary>
 internal static class InstallSteps
 {
@@ -32,7 +32,7 @@ internal static class InstallSteps
         switch (args)
         {
             case ["create-single", var folder]:
-                FirstSettings.Write(folder, FirstSettings.ForSingleNode(), Console.Out);
+                SingleNodeCreation.Run(folder, Console.Out);
                 break;
             case ["check-names", var folder, var ownName, .. var names]:
                 FirstSettings.CheckSameCluster(folder, ClusterInput.ToSeedNodes(ownName, names));

@@ -15,6 +15,7 @@ internal static class RestartCheck
     public static async Task RunAsync(string[] args, TextWriter output)
     {
         var options = Node.ReadCommandOptions(args, adjust: null, leavesSqlite: false);
+        ServingRules.Require(options);
         if (HttpOptions.Parse(options.Http.Url) is { Scheme: "https" })
         {
             CheckHttpsCertificate(args);

@@ -27,6 +27,9 @@ public sealed class SecretsOptions : CertificateOptions
     /// <summary>Replaced certificates, which are still needed to decrypt older keys.</summary>
     public CertificateOptions[] Previous { get; set; } = [];
 
+    /// <summary>Whether the node may use a remote database without a certificate.</summary>
+    public bool AllowUnencryptedKeys { get; set; }
+
     /// <summary>Whether a certificate protects the keys.</summary>
     internal bool IsProtected => !string.IsNullOrEmpty(CertificatePath);
 

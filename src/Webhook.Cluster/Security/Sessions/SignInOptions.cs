@@ -25,17 +25,17 @@ public sealed class SignInOptions
     /// <summary>The claim that contains the user's roles or groups. Dots separate the names of a nested claim.</summary>
     public string RoleClaim { get; set; } = "roles";
 
-    /// <summary>The claim value that grants full access.</summary>
-    public string OperatorRole { get; set; } = "operator";
+    /// <summary>The claim value that grants full access. No role has a default, which could match an existing group.</summary>
+    public string? OperatorRole { get; set; }
 
-    /// <summary>
-    /// The claim value that grants the helpdesk role. It has no default, which would admit a provider's existing group of that
-    /// name.
-    /// </summary>
+    /// <summary>The claim value that grants the helpdesk role.</summary>
     public string? HelpdeskRole { get; set; }
 
     /// <summary>The claim value that grants read-only access to everything.</summary>
-    public string SupportRole { get; set; } = "support";
+    public string? SupportRole { get; set; }
+
+    /// <summary>Whether any claim value grants a role.</summary>
+    internal bool HasRoles => !string.IsNullOrEmpty(OperatorRole + HelpdeskRole + SupportRole);
 
     /// <summary>Whether single sign-on is configured.</summary>
     internal bool IsOn => !string.IsNullOrEmpty(Authority);

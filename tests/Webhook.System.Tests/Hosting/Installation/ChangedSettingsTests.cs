@@ -46,6 +46,7 @@ public sealed class ChangedSettingsTests : IDisposable
     [Theory]
     [InlineData("Intervall", "--Webhook:Delivery:Intervall=1m")]
     [InlineData("Remoting:Tls", "--Webhook:Remoting:Tls:CertificatePath=missing.pfx")]
+    [InlineData("AllowPlaintext", "--Webhook:Remoting:HostName=10.1.0.11")]
     [InlineData("Kestrel", "--Webhook:Http:Url=https://127.0.0.1:8443", "--Kestrel:Certificates:Default:Path=missing.pfx")]
     public async Task Invalid_setting_fails_the_check(string word, params string[] settings)
     {

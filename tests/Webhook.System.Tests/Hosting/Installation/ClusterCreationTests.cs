@@ -109,7 +109,7 @@ public sealed class ClusterCreationTests : IDisposable
         var error = Assert.Throws<InvalidSettingsException>(() => FirstSettings.CheckSameCluster(folder, [Seeds[0]]));
         Assert.Contains("Cluster:SeedNodes", error.Message, StringComparison.Ordinal);
         Assert.Throws<InvalidSettingsException>(
-            () => FirstSettings.Write(folder, FirstSettings.ForSingleNode(), TextWriter.Null));
+            () => FirstSettings.Write(folder, FirstSettings.ForSingleNode(folder), TextWriter.Null));
     }
 
     private static async Task<StoredNode> CreateDatabaseAsync(string provider)

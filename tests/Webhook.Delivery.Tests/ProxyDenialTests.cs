@@ -25,6 +25,8 @@ public sealed class ProxyDenialTests
     [InlineData("407 Proxy Authentication Required\r\nProxy-Authenticate: Basic\r\n\r\n")]
     [InlineData("407 Proxy Authentication Required\r\n\r\n")]
     [InlineData("407 Proxy Authentication Required\r\n\r\nX-Smokescreen-Error: in the body")]
+    [InlineData($"407 Request rejected by proxy\r\nX-Smokescreen-Error: {Denied}: Client role cannot be determined.\r\n\r\n")]
+    [InlineData($"407 Request rejected by proxy\r\nX-Smokescreen-Error: {Denied}: no rule matched.\r\n\r\n")]
     public async Task Any_other_407_is_the_nodes_fault(string response) =>
         Assert.Equal(ErrorKind.NodeFault, (await PostAsync(response)).ErrorKind);
 

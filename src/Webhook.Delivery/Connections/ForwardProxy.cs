@@ -70,7 +70,7 @@ internal sealed class ForwardProxy
             {
                 throw status switch
                 {
-                    401 or 407 when !IsSmokescreenError(headers) => new ProxyException(
+                    401 or 407 when !headers.Any(DeniesDestination) => new ProxyException(
                         $"Proxy authentication failed (HTTP {status}). This service's operators need to correct the credentials.",
                         ErrorKind.NodeFault),
                     >= 500 => new ProxyException(
@@ -97,10 +97,13 @@ internal sealed class ForwardProxy
 
     /// <summary>
     /// Smokescreen denies a destination with 407 and this header. A missing <c>Proxy-Authenticate</c> would prove nothing,
-    /// because some proxies refuse a password without it.
+    /// because some proxies refuse a password without it. Two reasons are about the node: Smokescreen cannot identify it, or has
+    /// no rule for its role. A customer cannot fake them, because a host name has no spaces.
     /// </summary>
-    private static bool IsSmokescreenError(string[] headers) =>
-        headers.Any(header => header.StartsWith("X-Smokescreen-Error:", StringComparison.OrdinalIgnoreCase));
+    private static bool DeniesDestination(string header) =>
+        header.StartsWith("X-Smokescreen-Error:", StringComparison.OrdinalIgnoreCase)
+        && !header.Contains("Client role cannot be determined", StringComparison.OrdinalIgnoreCase)
+        && !header.Contains("no rule matched", StringComparison.OrdinalIgnoreCase);
 
     private async Task<Stream> ConnectToProxyAsync(CancellationToken cancellation)
     {

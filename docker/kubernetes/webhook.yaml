@@ -130,7 +130,7 @@ spec:
             - { name: Webhook__Remoting__Tls__CertificatePath, value: /etc/webhook/certificates/node.pfx }
             - { name: Webhook__Remoting__Tls__AuthorityPath, value: /etc/webhook/certificates/authority.pem }
             - { name: Webhook__Secrets__CertificatePath, value: /etc/webhook/certificates/secrets.pfx }
-            # If your pods or services have global IP addresses, list their networks, or customers' URLs can reach them:
+            # A node blocks its own addresses and /64. If other pods or services have global addresses, list their networks:
             # - { name: Webhook__Delivery__BlockedNetworks__0, value: "YOUR-NETWORK/56" }
             - { name: Webhook__Persistence__Provider, value: PostgreSQL.15 }
             # Keeps delivered events replayable after a long weekend.

@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using Microsoft.Extensions.ObjectPool;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Delivery;
 
@@ -29,9 +30,12 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     private readonly ISecretDecryptor _secrets;
     private readonly TimeProvider _clock;
     private readonly ObjectPool<CancellationTokenSource> _deadlines;
-    private readonly Func<TlsSettings?, EndpointClient> _createClient;
+    private readonly Func<string, TlsSettings?, EndpointClient> _createClient;
     private readonly EndpointClient _shared;
     private readonly IsolatedClients _isolated;
+
+    /// <summary>Operators' notifications may reach the node's machine, so customers must not reuse their connections.</summary>
+    private readonly EndpointClient _operations;
 
     /// <summary>Creates a client with its own connection pool.</summary>
     /// <param name="options">The timeout and limits.</param>
@@ -54,9 +58,10 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         var limit = DeliveryLimiter.MaxInFlight(options.MaxInFlightPerNode);
         _deadlines = new DefaultObjectPoolProvider { MaximumRetained = limit }.Create(new DeadlinePolicy());
         var idle = new IdleConnections(limit);
-        _createClient = tls =>
-            new EndpointClient(options, connector, idle, tls is null ? null : new TlsCredentials(tls, secrets), secrets, clock);
-        _shared = _createClient(null);
+        _createClient = (subscriptionId, tls) => new EndpointClient(
+            options, connector.For(subscriptionId), idle, tls is null ? null : new TlsCredentials(tls, secrets), secrets, clock);
+        _shared = _createClient("", null);
+        _operations = _createClient(Ids.Operations, null);
         _isolated = new IsolatedClients(MaxIsolatedClients, _createClient);
     }
 
@@ -67,10 +72,11 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     {
         using var span = PostSpan.Begin(request);
         request = span is null ? request : request with { TraceParent = span.Id };
+        var client = request.SubscriptionId == Ids.Operations ? _operations : _shared;
         var result = Render(ref request) ?? Decrypt(ref request)
             ?? await (request.Settings.Tls is { } tls
                 ? ExchangeIsolatedAsync(request, tls, cancellation)
-                : ExchangeAsync(request, _shared, _shared, cancellation));
+                : ExchangeAsync(request, client, client, cancellation));
         if (request.Decrypted is { } decrypted)
         {
             // The response may have needed a redactor, which counts towards the budget too.
@@ -88,6 +94,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     public void Dispose()
     {
         _shared.Dispose();
+        _operations.Dispose();
         _isolated.Dispose();
         (_deadlines as IDisposable)?.Dispose();
     }
@@ -157,7 +164,9 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         {
             using var own = _isolated.Rent(request.SubscriptionId, tls);
             // Without its key, the certificate is not presented. The endpoint may still renegotiate to ask for it.
-            using var anonymous = request.OmitsClientCertificate ? _createClient(tls with { ClientKey = null }) : null;
+            using var anonymous = request.OmitsClientCertificate
+                ? _createClient(request.SubscriptionId, tls with { ClientKey = null })
+                : null;
             return await ExchangeAsync(request, anonymous ?? own.Client, own.Client, cancellation);
         }
         catch (CryptographicException)

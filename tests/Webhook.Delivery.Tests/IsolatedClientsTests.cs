@@ -12,7 +12,8 @@ public sealed class IsolatedClientsTests
         var options = new DeliveryOptions();
         var connector = new EndpointConnector(new EgressPolicy(["127.0.0.0/8"]), new SystemNameResolver(options), proxy: null);
         using var clients = new IsolatedClients(
-            2, _ => new EndpointClient(options, connector, new IdleConnections(1), null, TestVault.Shared, TimeProvider.System));
+            2,
+            (_, _) => new EndpointClient(options, connector, new IdleConnections(1), null, TestVault.Shared, TimeProvider.System));
         var (a, inFlight) = (Use("a"), clients.Rent("b", TlsSettings.None));
         Assert.Same(a, Use("a"));
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Microsoft.Security.AntiSSRF;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Delivery;
 
@@ -38,6 +39,19 @@ public sealed class EgressPolicy
         _allowHttp = allowHttp;
     }
 
+    private EgressPolicy(EgressPolicy other) =>
+        (_allowed, _blocked, _allowHttp) = (other._allowed, other._blocked, other._allowHttp);
+
+    /// <summary>Lists the addresses of the node's machine; null if they are not blocked.</summary>
+    internal Func<IPAddress[]>? ReadMachineAddresses { get; init; } = MachineAddresses.Read;
+
+    /// <summary>
+    /// The policy for a subscription. Operators' notifications may go to the node's machine, because no notification could
+    /// report that they are blocked.
+    /// </summary>
+    public EgressPolicy For(string subscriptionId) =>
+        subscriptionId == Ids.Operations ? new EgressPolicy(this) { ReadMachineAddresses = null } : this;
+
     /// <summary>
     /// Why the scheme of <paramref name="url"/> is blocked, or null if it is allowed. A stored URL may date from a time when
     /// plain HTTP was allowed.
@@ -50,7 +64,7 @@ public sealed class EgressPolicy
 
     /// <summary>
     /// Why <paramref name="address"/> is blocked, or null if it is allowed. An IPv4 address embedded in an IPv6 address is
-    /// checked separately, even if the IPv6 network is allowed.
+    /// checked separately, even if the IPv6 network is allowed. Only <see cref="SelectAllowed"/> knows the machine's addresses.
     /// </summary>
     public string? GetBlockReason(IPAddress address)
     {
@@ -63,6 +77,27 @@ public sealed class EgressPolicy
         return embedded.IsTranslated || IsAllowed(address)
             ? null
             : $"the address {address} {Advice}";
+    }
+
+    /// <summary>Returns those of a host's <paramref name="addresses"/> that a request may connect to.</summary>
+    /// <exception cref="BlockedAddressException">The host is blocked.</exception>
+    /// <exception cref="NodeFaultException">The machine's addresses cannot be listed.</exception>
+    internal IPAddress[] SelectAllowed(IPAddress[] addresses)
+    {
+        // One reserved address rejects the whole DNS response, since it may be a rebinding attack.
+        if (addresses.Select(GetBlockReason).FirstOrDefault(reason => reason is not null) is { } blocked)
+        {
+            throw new BlockedAddressException(blocked, ErrorKind.ReservedAddress);
+        }
+
+        // Some providers share a /64 between tenants, so a customer's host may have such an address among others.
+        var allowed = SkipMachineAddresses(addresses);
+        if (allowed.Length == 0)
+        {
+            throw new BlockedAddressException($"the address {addresses[0]} {Advice}", ErrorKind.ReservedAddress);
+        }
+
+        return allowed;
     }
 
     /// <summary>
@@ -84,13 +119,26 @@ public sealed class EgressPolicy
             return "Every POST to this URL will fail: its host is not a valid internationalized domain name (IDNA).";
         }
 
-        if (AddressOf(host.Trim('[', ']')) is { } address && GetBlockReason(address) is { } reason)
+        if (AddressOf(host.Trim('[', ']')) is not { } address)
         {
-            kind = ErrorKind.ReservedAddress;
-            return $"Every POST to this URL will fail: {reason}.";
+            return null;
         }
 
-        return null;
+        try
+        {
+            SelectAllowed([address]);
+            return null;
+        }
+        catch (BlockedAddressException e)
+        {
+            kind = e.Kind;
+            return $"Every POST to this URL will fail: {e.Message}.";
+        }
+        catch (NodeFaultException)
+        {
+            // Each connection checks the address again.
+            return null;
+        }
     }
 
     /// <summary>The IP address of a literal or localhost name; null if <paramref name="host"/> needs a DNS lookup.</summary>
@@ -107,8 +155,37 @@ public sealed class EgressPolicy
     private static IPNetwork ParseNetwork(string text) =>
         Networks.Parse(text) ?? throw new FormatException($"'{text}' is neither a CIDR network nor an IP address.");
 
+    private IPAddress[] SkipMachineAddresses(IPAddress[] addresses)
+    {
+        if (ReadMachineAddresses is null || addresses.SelectMany(TargetsOf).All(IsException))
+        {
+            return addresses;
+        }
+
+        var machine = ReadMachineAddresses();
+        // Every machine has a loopback address.
+        if (machine.Length == 0)
+        {
+            throw NodeFaultException.CheckSockets() ?? new NodeFaultException(
+                "This node cannot list its IP addresses, which SSRF protection needs. Allow it to open AF_NETLINK sockets.");
+        }
+
+        return Array.FindAll(addresses, address => !TargetsOf(address).Any(IsOnMachine));
+
+        bool IsOnMachine(IPAddress target) => !IsException(target) && machine.Any(own => MachineAddresses.Covers(own, target));
+    }
+
+    /// <summary>The addresses that a connection to <paramref name="address"/> may reach.</summary>
+    private static IEnumerable<IPAddress> TargetsOf(IPAddress address)
+    {
+        var embedded = EmbeddedIPv4.From(address);
+        return embedded.IsTranslated ? embedded.Addresses : embedded.Addresses.Append(address);
+    }
+
+    private bool IsException(IPAddress address) => _allowed.Any(n => n.Contains(address));
+
     private bool IsAllowed(IPAddress address) =>
-        _allowed.Any(n => n.Contains(address))
+        IsException(address)
         || (
             address is not { AddressFamily: AddressFamily.InterNetworkV6, ScopeId: not 0 }
             && !_blocked.Any(n => n.Contains(address)));

@@ -33,6 +33,10 @@ internal sealed class EndpointConnector(
     {
     }
 
+    /// <summary>The connector that applies the subscription's <see cref="EgressPolicy.For">policy</see>.</summary>
+    public EndpointConnector For(string subscriptionId) =>
+        policy.For(subscriptionId) is var own && own != policy ? new EndpointConnector(own, names, dial, proxy) : this;
+
     /// <summary>Opens a connection for the request in <paramref name="context"/>, with TLS for https URLs.</summary>
     public async ValueTask<Stream> ConnectAsync(
         SocketsHttpConnectionContext context, TlsCredentials? credentials, CancellationToken cancellation)
@@ -79,13 +83,7 @@ internal sealed class EndpointConnector(
             throw new SocketException((int)SocketError.HostNotFound);
         }
 
-        // One blocked address rejects the whole DNS response, since it may be a rebinding attack.
-        if (addresses.Select(policy.GetBlockReason).FirstOrDefault(reason => reason is not null) is { } blocked)
-        {
-            throw new BlockedAddressException(blocked, ErrorKind.ReservedAddress);
-        }
-
-        return addresses;
+        return policy.SelectAllowed(addresses);
     }
 
     private async Task<IPAddress[]> ResolveAsync(string host, HttpExchange? exchange, CancellationToken cancellation)

@@ -7,8 +7,8 @@ namespace Webhook.Delivery;
 /// used. A removed client is disposed when its last request has ended.
 /// </summary>
 /// <param name="capacity">How many clients are kept.</param>
-/// <param name="create">Loads the certificates and creates a client.</param>
-internal sealed class IsolatedClients(int capacity, Func<TlsSettings, EndpointClient> create) : IDisposable
+/// <param name="create">Loads the certificates and creates a subscription's client.</param>
+internal sealed class IsolatedClients(int capacity, Func<string, TlsSettings, EndpointClient> create) : IDisposable
 {
     private readonly Dictionary<string, LinkedListNode<Entry>> _entries = new(StringComparer.Ordinal);
 
@@ -27,7 +27,7 @@ internal sealed class IsolatedClients(int capacity, Func<TlsSettings, EndpointCl
         }
 
         // Loading certificates takes milliseconds, which must not hold up other subscriptions.
-        using var created = new Entry(subscriptionId, settings, create(settings));
+        using var created = new Entry(subscriptionId, settings, create(subscriptionId, settings));
         lock (_entries)
         {
             if (Find(subscriptionId, settings) is { } concurrent)

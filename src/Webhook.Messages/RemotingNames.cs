@@ -18,8 +18,11 @@ internal static class RemotingNames
             return literal;
         }
 
-        // Use the same lookup as remoting, so that the addresses come in the same order. Once started, it ignores cancellation.
-        var entry = await Dns.GetHostEntryAsync(host, cancellation).WaitAsync(cancellation).ConfigureAwait(false);
+        // GetHostEntry orders the addresses as remoting's lookup does. Not its asynchronous form: .NET runs those lookups of one
+        // name one after the other, so with slow DNS, remoting's own lookup would time out behind ours.
+        var lookup = Task.Factory.StartNew(
+            () => Dns.GetHostEntry(host), cancellation, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var entry = await lookup.WaitAsync(cancellation).ConfigureAwait(false);
         if (entry.AddressList.Length == 0)
         {
             throw new SocketException((int)SocketError.HostNotFound);

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Globalization;
+using System.Security;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
@@ -59,6 +60,21 @@ internal static partial class DateReader
     /// <param name="timestamp">The timestamp, or null for an unset date.</param>
     /// <returns>An error message, or null on success.</returns>
     public static string? TryRead(Utf8JsonReader value, out DateTimeOffset? timestamp)
+    {
+        try
+        {
+            return Read(value, out timestamp);
+        }
+        catch (InvalidTimeZoneException e)
+        {
+            timestamp = null;
+            return e.Message;
+        }
+    }
+
+    /// <summary>Like <see cref="TryRead"/>, but returns only errors in the value.</summary>
+    /// <exception cref="InvalidTimeZoneException">This machine cannot read its time zone data.</exception>
+    public static string? Read(Utf8JsonReader value, out DateTimeOffset? timestamp)
     {
         timestamp = null;
         var text = value.TokenType == JsonTokenType.StartObject ? ReadPhpDateTime(value) : ValueTexts.ScalarText(value);
@@ -201,13 +217,33 @@ internal static partial class DateReader
             return null;
         }
 
-        if (!IanaZonePattern().IsMatch(zone) || !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var timeZone))
+        if (!IanaZonePattern().IsMatch(zone) || FindZone(zone) is not { } timeZone)
         {
             return "has an unknown or ambiguous time zone";
         }
 
         offset = timeZone.GetUtcOffset(local);
         return timeZone.IsAmbiguousTime(local) ? "is ambiguous: that time occurred twice when the clocks were set back" : null;
+    }
+
+    /// <summary>Returns null if the zone does not exist.</summary>
+    /// <exception cref="InvalidTimeZoneException">This machine cannot tell, for example without a free file handle.</exception>
+    private static TimeZoneInfo? FindZone(string id)
+    {
+        try
+        {
+            return TimeZoneInfo.FindSystemTimeZoneById(id);
+        }
+        catch (Exception e) when (e is TimeZoneNotFoundException or SecurityException)
+        {
+            // A folder's name, such as America/Argentina, gives a SecurityException. Windows has no IANA names without ICU.
+            if (OperatingSystem.IsWindows() || TimeZoneInfo.TryFindSystemTimeZoneById("Europe/London", out _))
+            {
+                return null;
+            }
+
+            throw new InvalidTimeZoneException("The time zone data is missing.", e);
+        }
     }
 
     /// <summary>Flattens a JSON-encoded PHP DateTime, which is an object with <c>date</c> and <c>timezone</c>.</summary>

@@ -44,13 +44,33 @@ public static class EventCheck
     /// <returns>Either the event that an outbox sends, or its rejection. The other value is null.</returns>
     public static (RenderedEvent? Sendable, Rejected? Fault) CheckOutboxRow(RenderedEvent rendered)
     {
-        var (canonical, fault) = Check(rendered);
+        var (canonical, fault) = CheckForSending(rendered);
         if (fault?.Problem == FieldProblem.Unknown && LessonPayload.CompactWithUnknownFields(rendered.Payload) is { } json)
         {
             return (rendered with { Payload = json, TraceParent = Tracing.Checked(rendered.TraceParent) }, null);
         }
 
         return (canonical, fault);
+    }
+
+    /// <summary>
+    /// Like <see cref="Check(RenderedEvent)"/>, but leaves a payload that this machine cannot validate to the node.
+    /// </summary>
+    internal static (RenderedEvent? Sendable, Rejected? Fault) CheckForSending(RenderedEvent rendered)
+    {
+        var (canonical, fault) = Check(rendered);
+        if (fault?.Reason != RejectReason.Overloaded)
+        {
+            return (canonical, fault);
+        }
+
+        if (LessonPayload.CompactWithUnknownFields(rendered.Payload) is { } json)
+        {
+            return (rendered with { Payload = json, TraceParent = Tracing.Checked(rendered.TraceParent) }, null);
+        }
+
+        var detail = $"The payload is invalid, or is larger than {Limits.PayloadBytes} bytes.";
+        return (null, Reject(rendered, new PayloadFault("", detail)));
     }
 
     /// <summary>Validates an event, and reports errors in its ids under the given field names.</summary>
@@ -80,11 +100,18 @@ public static class EventCheck
         return errors;
     }
 
-    internal static Rejected Reject(RenderedEvent rendered, PayloadFault fault) =>
-        new(
+    internal static Rejected Reject(RenderedEvent rendered, PayloadFault fault)
+    {
+        if (fault.IsUnchecked)
+        {
+            return new(rendered.SubscriptionId, rendered.EventId, RejectReason.Overloaded, null, fault.Detail);
+        }
+
+        return new(
             rendered.SubscriptionId, rendered.EventId, fault.TooLarge ? RejectReason.TooLarge : RejectReason.Invalid, fault.Field,
             fault.Detail)
         {
             Problem = fault.Field.Length == 0 ? null : fault.Problem ?? FieldProblem.Invalid,
         };
+    }
 }

@@ -84,6 +84,14 @@ public static class LessonPayload
                 : "";
             return [new PayloadFault("", $"The payload is not well-formed JSON{place}. Fix the syntax and resend it.")];
         }
+        catch (InvalidTimeZoneException)
+        {
+            return [Unchecked("cannot read its time zone data. Check its open file limit, and that tzdata is installed")];
+        }
+        catch (Exception e) when (e is IOException or TypeInitializationException or TypeLoadException or BadImageFormatException)
+        {
+            return [Unchecked("cannot load a part of its program. Check its open file limit, and restart it")];
+        }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // Letting the exception escape would fail the other events in the same batch.
@@ -93,11 +101,11 @@ public static class LessonPayload
 
     /// <summary>
     /// Returns the payload as strict UTF-8 JSON with all its fields, which is safe to embed in a batch. Returns null if it has
-    /// any error other than an unknown field, or exceeds the size limit.
+    /// an error that a node would find too, or exceeds the size limit.
     /// </summary>
     internal static byte[]? CompactWithUnknownFields(ReadOnlyMemory<byte> json)
     {
-        if (Read(json, out _).Any(error => error.Problem != FieldProblem.Unknown)
+        if (Read(json, out _).Any(error => error.Problem != FieldProblem.Unknown && !error.IsUnchecked)
             || PayloadText.TryDecode(json, out var text) is not null)
         {
             return null;
@@ -133,6 +141,12 @@ public static class LessonPayload
         return errors[0] with { Detail = $"{errors.Count} fields are invalid. {named}{others}", TooLarge = false };
     }
 
+    private static PayloadFault Unchecked(string cause) =>
+        new("", $"The payload could not be validated, because the validating process {cause}. Then retry the event.")
+        {
+            IsUnchecked = true,
+        };
+
     private static PayloadFault TooLarge(string bytes, ReadOnlySpan<byte> beginning)
     {
         var largest = PayloadJson.LargestField(beginning) is { Length: > 0 } field ? $", most of them in {field}" : "";
@@ -150,4 +164,7 @@ public sealed record PayloadFault(string Field, string Detail, bool TooLarge = f
 {
     /// <summary>A <see cref="FieldProblem"/>; null if the field is present and known, but invalid.</summary>
     internal string? Problem { get; init; }
+
+    /// <summary>Whether a fault of this machine ended the validation, so that the payload may be valid.</summary>
+    internal bool IsUnchecked { get; init; }
 }

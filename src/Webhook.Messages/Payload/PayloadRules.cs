@@ -104,7 +104,7 @@ internal static class PayloadRules
             return RuleResult.Absent;
         }
 
-        if (DateReader.TryRead(reader, out var at) is { } problem)
+        if (DateReader.Read(reader, out var at) is { } problem)
         {
             return InvalidUnlessPlaceholder(reader, problem);
         }

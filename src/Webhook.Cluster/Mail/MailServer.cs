@@ -4,6 +4,7 @@ using MailKit.Net.Smtp;
 using MailKit.Security;
 using MimeKit;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Mail;
 
@@ -48,7 +49,11 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
         }
         catch (Exception e) when (Describe(e) is { } error && !cancellationToken.IsCancellationRequested)
         {
-            throw new MailServerException($"{options.Host}:{options.EffectivePort} {error}", e) { WasConnected = isConnected };
+            var advice = isConnected ? "" : AdviseOnTls(e);
+            throw new MailServerException($"{options.Host}:{options.EffectivePort} {error}{advice}", e)
+            {
+                WasConnected = isConnected,
+            };
         }
     }
 
@@ -107,6 +112,18 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
         _ => SecureSocketOptions.None,
     };
 
+    /// <summary>Names the value of <c>Mail:Tls</c> that may fix a failure to connect; empty if there is none.</summary>
+    private string AdviseOnTls(Exception failure) => failure switch
+    {
+        // With implicit TLS, the server waits for a handshake while the client waits for a greeting.
+        TimeoutException or IOException or ProtocolException when options.Tls != MailTls.Always && !_client.IsSecure =>
+            " If the port uses implicit TLS, as 465 does, set Webhook:Mail:Tls to always.",
+        SslHandshakeException when LoopbackHost.Is(options.Host!) || string.IsNullOrEmpty(options.User) =>
+            " If the server has a self-signed certificate, and is on this machine or a trusted network, use its plain SMTP port "
+            + "and set Webhook:Mail:Tls to none.",
+        _ => "",
+    };
+
     /// <summary>
     /// Describes an SMTP failure and the setting to check. Returns null for exceptions unrelated to the server.
     /// </summary>
@@ -116,6 +133,9 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
             MailKit.Security.AuthenticationException or ProtocolException or IOException
                 when Login.QuoteRefusal(options) is { } refusal => $"refused the login ({refusal}). {LoginAdvice}",
             MailKit.Security.AuthenticationException => $"refused the login. {LoginAdvice}",
+            // Servers return the same status if they require STARTTLS.
+            ServiceNotAuthenticatedException when options.Tls == MailTls.None =>
+                "requires authentication or TLS. Set Webhook:Mail:User and Password, or set Webhook:Mail:Tls to starttls.",
             ServiceNotAuthenticatedException => "requires authentication. Set Webhook:Mail:User and Password.",
             SslHandshakeException => options.Tls == MailTls.Always
                 ? "failed the TLS handshake. Its certificate must be trusted and match the host name. If the port uses "

@@ -1,6 +1,8 @@
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
+using MimeKit;
+using Webhook.Cluster.Mail;
 using Webhook.Harness.Nodes;
 using Webhook.Tests.Security;
 
@@ -74,6 +76,21 @@ public sealed class MailServerTests : IDisposable
             Assert.StartsWith(
                 $"127.0.0.1:{server.Port} {fault}", outcome.GetProperty("answer").GetString(), StringComparison.Ordinal);
         }
+    }
+
+    [Theory]
+    [InlineData(false, "Webhook:Mail:Tls to none")]
+    [InlineData(true, "Webhook:Mail:Tls to always")]
+    public async Task Untrusted_certificate_and_the_port_for_implicit_TLS_name_the_setting(bool isTlsPort, string advice)
+    {
+        await using var server = await EximServer.StartAsync(_authority);
+        var options = new MailOptions { Host = "127.0.0.1", Port = isTlsPort ? server.TlsPort : server.Port };
+        await using var client = new MailServer(options, "https://webhooks.example.com");
+        using var mail = new MimeMessage();
+
+        var failure = await Assert.ThrowsAsync<MailServerException>(() => client.SendAsync(mail, CancellationToken.None));
+
+        Assert.Contains(advice, failure.Message, StringComparison.Ordinal);
     }
 
     private async Task<NodeProcess> StartAsync(int port, string tls, params string[] settings)

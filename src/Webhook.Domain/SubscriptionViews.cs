@@ -178,6 +178,8 @@ public static class SubscriptionViews
             LastDeliveredAt = state.DeliveredAt,
             OldestQueuedAt = oldest,
             Behind = BacklogRule.At(now, policy.Interval, policy.Retries).IsBehind(phase, oldest, state.FailingSince, dueAt),
+            QueueLimit = policy.EventLimit,
+            QueueBytes = state.Held.Bytes,
             Full = state.IsActive && AcceptanceRules.IsFull(policy, state.Held, Limits.PayloadBytes),
             WaitingForMemory = turn is not null && phase == Phase.Delivering,
         };

@@ -39,6 +39,8 @@ internal static class ReaderView
                 LastDeliveredAt = view.LastDeliveredAt,
                 OldestQueuedAt = view.OldestQueuedAt,
                 Behind = view.Behind,
+                QueueLimit = view.QueueLimit,
+                QueueBytes = view.QueueBytes,
                 Full = view.Full,
                 Rejected = view.Rejected,
                 RejectionsUnchecked = view.RejectionsUnchecked,

@@ -131,6 +131,14 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Behind { get; init; }
 
+    /// <summary>How many queued and parked events the queue can hold (<c>Delivery:OutboxLimit</c>).</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int QueueLimit { get; init; }
+
+    /// <summary>The size of the queued and parked payloads, which is limited to 16 MiB. Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long QueueBytes { get; init; }
+
     /// <summary>True if the queue is full, so that new events are rejected. Omitted otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Full { get; init; }

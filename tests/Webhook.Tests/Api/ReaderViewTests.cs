@@ -56,6 +56,8 @@ public sealed class ReaderViewTests
             LastDeliveredAt = at,
             OldestQueuedAt = at,
             Behind = true,
+            QueueLimit = 10_000,
+            QueueBytes = 640,
             Full = true,
             Rejected = new RejectionSummary(1, false, at, Webhook.Messages.RejectReason.TooLarge, "The payload is too large."),
             RejectionsUnchecked = true,

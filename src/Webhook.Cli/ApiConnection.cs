@@ -83,11 +83,7 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
         }
         catch (Exception e) when (e is ApiException or DeclinedException or HttpRequestException or TaskCanceledException)
         {
-            var text = e is ApiException or DeclinedException
-                ? e.Message
-                : $"Cannot reach {parsed.GetValue(CommandLine.Url)}: "
-                    + $"{(e.InnerException as AuthenticationException ?? e).Message} "
-                    + "Check that a node is running there, or specify one with --url.";
+            var text = e is ApiException or DeclinedException ? e.Message : DescribeUnreachable(parsed, e);
             Console.Error.WriteLine(TerminalText.Escape(text));
             foreach (var error in (e as ApiException)?.FieldErrors ?? [])
             {
@@ -105,6 +101,10 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
             return 1;
         }
     }
+
+    public static string DescribeUnreachable(ParseResult parsed, Exception e) =>
+        $"Cannot reach {parsed.GetValue(CommandLine.Url)}: {(e.InnerException as AuthenticationException ?? e).Message} "
+        + "Check that a node is running there, or specify one with --url.";
 
     public Task<JsonElement> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
 

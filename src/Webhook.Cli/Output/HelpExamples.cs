@@ -45,6 +45,8 @@ internal static class HelpExamples
         "webhook event list acme --search ann@example.com --since 2d",
         "webhook event show acme event-1",
         "webhook event send acme lesson.json --id event-1",
+        "webhook event import acme history.jsonl --dry-run",
+        "webhook event import acme history.jsonl",
         "webhook event compare acme",
         "webhook event drop acme event-1 event-2",
         "webhook event drop acme --all",

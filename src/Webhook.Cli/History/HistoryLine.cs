@@ -1,0 +1,87 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using System.Text.Json;
+using Webhook.Messages;
+
+namespace Webhook.Cli.History;
+
+/// <summary>A line of a <see cref="HistoryFile"/>. It has either an event or an error.</summary>
+internal sealed record HistoryLine(long Number, string Text, RenderedEvent? Event, string? Error)
+{
+    public const string Form = """{"event_id": "…", "payload": {…}}""";
+
+    /// <summary>The field in which <see cref="RejectedLines"/> gives the reason. It is ignored on import.</summary>
+    public const string ErrorField = "error";
+
+    /// <summary>As lenient as the API. The payload's own reader enforces its depth limit.</summary>
+    private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, MaxDepth = 1_000 };
+
+    public static HistoryLine Parse(long number, string text, string subscription)
+    {
+        try
+        {
+            // Makes the repairs that the API makes, such as for NaN.
+            PayloadText.TryDecode(Encoding.UTF8.GetBytes(text), out var json);
+            using var document = JsonDocument.Parse(json, Lenient);
+            if (FindError(document.RootElement, subscription) is { } error)
+            {
+                return new HistoryLine(number, text, null, error);
+            }
+
+            var eventId = IdOf(document.RootElement.GetProperty("event_id"));
+            var payload = JsonMarshal.GetRawUtf8Value(document.RootElement.GetProperty("payload")).ToArray();
+            var (sendable, fault) = EventCheck.CheckForSending(new RenderedEvent(subscription, eventId, payload));
+            return new HistoryLine(number, text, sendable, fault is null ? null : Describe(fault.Field, fault.Detail));
+        }
+        catch (JsonException e)
+        {
+            return new HistoryLine(number, text, null, $"The line is not well-formed JSON at byte {e.BytePositionInLine + 1}.");
+        }
+    }
+
+    /// <summary>Formats a rejection. The detail of several invalid fields already names each field.</summary>
+    public static string Describe(string? field, string detail) =>
+        string.IsNullOrEmpty(field) || detail.Contains($"{field}: ", StringComparison.Ordinal) ? detail : $"{field}: {detail}";
+
+    private static string? FindError(JsonElement line, string subscription)
+    {
+        if (line.ValueKind != JsonValueKind.Object)
+        {
+            return $"Expected an object: {Form}.";
+        }
+
+        // Sending the line anyway would give one customer's results to another.
+        if (line.TryGetProperty("subscription", out var named) && IdOf(named) != subscription)
+        {
+            return $"subscription: The line names another subscription than {subscription}.";
+        }
+
+        HashSet<string> seen = [];
+        foreach (var name in line.EnumerateObject().Select(field => field.Name).Where(name => name != ErrorField))
+        {
+            if (name is not ("event_id" or "payload" or "subscription"))
+            {
+                return $"{ValueTexts.Printable(name)}: Unknown field. Expected {Form}.";
+            }
+
+            if (!seen.Add(name))
+            {
+                return $"{name}: Duplicate field. Give it only once.";
+            }
+        }
+
+        if (!seen.Contains("event_id"))
+        {
+            return $"event_id: This field is missing. Expected {Form}.";
+        }
+
+        return seen.Contains("payload") ? null : $"payload: This field is missing. Expected {Form}.";
+    }
+
+    private static string IdOf(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.String => value.GetString()!,
+        JsonValueKind.Number => value.GetRawText(),
+        _ => "",
+    };
+}

@@ -1,0 +1,173 @@
+using System.Text;
+using System.Text.Json;
+using Webhook.Cli.History;
+
+namespace Webhook.Tests.Cli;
+
+public sealed class EventImportTests(EventImportTests.DefaultNode shared)
+    : IClassFixture<EventImportTests.DefaultNode>, IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly string _id = $"import-{Guid.NewGuid():N}";
+
+    private string HistoryPath => Path.Combine(_folder.Path, "history.jsonl");
+
+    private string RejectedPath => Path.Combine(_folder.Path, "history.rejected.jsonl");
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Import_fills_a_tenth_of_the_queue_and_stops_at_a_pause()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => Reply.Never);
+        await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
+        var ids = Enumerable.Range(1, 1_100).Select(i => $"e-{i}").ToList();
+        await File.WriteAllLinesAsync(HistoryPath, ids.Select(id => Line(id)));
+
+        var importing = ImportAsync(HistoryPath);
+        await shared.Node.AwaitAsync(_id, view => view.GetProperty("undelivered").GetInt32() >= 1_000, "a tenth of the queue");
+        await shared.Node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{_id}/pause");
+        var (code, output, error) = await importing;
+
+        Assert.Equal(1, code);
+        Assert.Contains("paused", error, StringComparison.Ordinal);
+        Assert.Contains("--from-line 1001 --url", output, StringComparison.Ordinal);
+        Assert.Equal(1_000, (await shared.Node.GetAsync($"/v1/subscriptions/{_id}")).GetProperty("undelivered").GetInt32());
+    }
+
+    [Fact]
+    public async Task Import_continues_at_a_line_and_waits_for_room_for_large_payloads()
+    {
+        using var gate = new ManualResetEventSlim();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => gate.Wait(TimeSpan.FromMinutes(1)) ? 200 : 500);
+        await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
+        var ids = Enumerable.Range(1, 40).Select(i => $"e-{i}").ToList();
+        var padding = $$"""
+            "custom_fields":{"essay":"{{new string('a', 60_000)}}"},"name"
+            """;
+        await File.WriteAllLinesAsync(HistoryPath, ids.Select(id => Line(id).Replace("\"name\"", padding)));
+
+        var importing = ImportAsync(HistoryPath, "--from-line", "3");
+        var view = await shared.Node.AwaitAsync(_id, v => v.GetProperty("undelivered").GetInt32() >= 27, "a tenth of 16 MiB");
+        gate.Set();
+
+        Assert.Equal(27, view.GetProperty("undelivered").GetInt32());
+        Assert.Equal(0, (await importing).Code);
+        await endpoint.CountAsync(38);
+        Assert.Equal(ids[2..], endpoint.OrderOf(_id));
+    }
+
+    [Fact]
+    public async Task Events_arrive_in_order_and_the_rejected_lines_can_be_corrected_and_imported()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
+        await File.WriteAllLinesAsync(
+            HistoryPath, [Line("a"), Line("b", "yesterday"), "", Line("c")[..^1], Line("d"), Line("a", "2021-01-01T00:00:00Z")]);
+
+        var (code, output, _) = await ImportAsync(HistoryPath);
+
+        Assert.Equal(1, code);
+        Assert.Contains("2 accepted, 0 duplicate, 3 rejected", output, StringComparison.Ordinal);
+        var rejected = await File.ReadAllLinesAsync(RejectedPath);
+        Assert.Collection(
+            rejected,
+            line => Assert.StartsWith("{\"error\":\"Line 2: completed_at", line, StringComparison.Ordinal),
+            line => Assert.Matches("Line 4: .*JSON", line),
+            line => Assert.Matches("Line 6: .*payload", line));
+
+        await File.WriteAllLinesAsync(RejectedPath, [rejected[0].Replace("\"yesterday\"}", "1600000000}"), rejected[1] + "}"]);
+        Assert.Equal(0, (await ImportAsync(RejectedPath)).Code);
+        await endpoint.CountAsync(4);
+        Assert.Equal(["a", "d", "b", "c"], endpoint.OrderOf(_id));
+
+        // A second import must not overwrite the corrections.
+        await ImportAsync(HistoryPath);
+        Assert.Equal(2, (await File.ReadAllLinesAsync(RejectedPath)).Length);
+    }
+
+    [Theory]
+    [InlineData("\n", "utf-8")]
+    [InlineData("\r\n", "utf-8")]
+    [InlineData("\r", "utf-8")]
+    [InlineData("\r\n", "utf-16")]
+    public async Task Line_ends_blank_lines_and_byte_order_marks_do_not_matter(string end, string encoding)
+    {
+        var text = string.Join(end, "", Line("a"), " ", '\uFEFF' + Line("b"));
+        await File.WriteAllTextAsync(HistoryPath, text, Encoding.GetEncoding(encoding));
+        using var file = new HistoryFile(HistoryPath, "acme", firstLine: 1);
+
+        HistoryLine[] lines = [file.Read()!, file.Read()!];
+
+        Assert.Equal([(2, "a"), (4, "b")], lines.Select(line => (line.Number, line.Event!.EventId)));
+        Assert.Equal("Zoë", JsonElement.Parse(lines[1].Event!.Payload.Span).GetProperty("user").GetProperty("name").GetString());
+        Assert.Null(file.Read());
+    }
+
+    [Fact]
+    public async Task Dry_run_names_the_invalid_lines_and_neither_sends_nor_writes()
+    {
+        await File.WriteAllLinesAsync(HistoryPath, [Line("a"), Line("b c"), """{"subscription":"other",""" + Line("d")[1..]]);
+
+        // The subscription does not exist, so any request would fail.
+        var (code, output, error) = await ImportAsync(HistoryPath, "--dry-run");
+
+        Assert.Equal((1, "Dry run: 1 valid, 2 invalid.\n"), (code, output));
+        Assert.Matches("^Line 2: event_id.*\nLine 3: subscription.*\n$", error);
+        Assert.Single(Directory.GetFiles(_folder.Path));
+    }
+
+    [Theory]
+    [InlineData("[{\"event_id\": \"a\"}]", "JSON Lines")]
+    [InlineData("event_id,payload", "JSON Lines")]
+    [InlineData("{\n\"event_id\": \"a\"\n}", "JSON Lines")]
+    [InlineData("{\"event_id\": \"Zoë\"}", "not UTF-8")]
+    [InlineData("\n", "no events")]
+    public async Task File_in_another_format_is_refused_as_a_whole(string text, string cause)
+    {
+        await File.WriteAllTextAsync(HistoryPath, text, Encoding.Latin1);
+
+        var (code, _, error) = await ImportAsync(HistoryPath);
+
+        Assert.Equal(1, code);
+        Assert.Contains(cause, error, StringComparison.Ordinal);
+        Assert.False(File.Exists(RejectedPath));
+    }
+
+    [Fact]
+    public async Task Import_stops_at_a_rejected_line_that_it_cannot_save()
+    {
+        await File.WriteAllLinesAsync(HistoryPath, ["", Line("a", "yesterday")]);
+
+        var (_, output, error) = await ImportAsync(HistoryPath, "--rejected", HistoryPath);
+
+        Assert.Contains("--rejected", error, StringComparison.Ordinal);
+        Assert.Contains("--from-line 2", output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Suspended", 1, 0, 500, "suspended")]
+    [InlineData("Cancelled", 0, 0, 0, "cancelled")]
+    [InlineData("Idle", 0, 1_000, 500_000, "Parked")]
+    [InlineData("Idle", 0, 30, 1_677_500, "Parked")]
+    [InlineData("Waiting", 1_000, 0, 500_000, "^$")]
+    public void Import_stops_only_if_waiting_cannot_make_room(string phase, int queued, int parked, int bytes, string obstacle) =>
+        Assert.Matches(obstacle, new QueueShare(phase, queued, parked, 10_000, bytes).FindObstacle("acme", 500) ?? "");
+
+    private static string Line(string id, string completedAt = "2020-03-01T10:00:00Z") =>
+        $$$"""{"event_id":"{{{id}}}","payload":{"user":{"id":"1","name":"Zoë"},"lesson":{"id":"2","title":"Safety"},"""
+        + $$$""" "completed_at":"{{{completedAt}}}"}}""";
+
+    private Task<(int Code, string Output, string Error)> ImportAsync(params string[] arguments) =>
+        CommandRunner.RunAsync(["event", "import", _id, .. arguments, "--url", shared.Node.Http.BaseAddress!.ToString()]);
+
+    /// <summary>A node with the default queue limit and retry interval.</summary>
+    public sealed class DefaultNode : IAsyncLifetime
+    {
+        public ApiNode Node { get; private set; } = null!;
+
+        public async Task InitializeAsync() => Node = await ApiNode.StartAsync();
+
+        public async Task DisposeAsync() => await Node.DisposeAsync();
+    }
+}

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
@@ -146,6 +147,33 @@ public sealed class IPv6Tests : IAsyncLifetime, IDisposable
         Assert.DoesNotContain("   at ", node.Output, StringComparison.Ordinal);
         await Eventually.TrueAsync(() => sender.Errors.Length > 0, "the sender throws", seconds: 60);
         Assert.Matches($"ArgumentException: HostName {name} has {error}", sender.Errors);
+    }
+
+    [Fact]
+    public async Task Node_with_slow_DNS_joins_after_its_first_connections_have_failed()
+    {
+        // Each of the second node's lookups sends four queries to this silent server, and then reads the hosts file.
+        using var dns = new UdpClient(new IPEndPoint(_network.Host, 53));
+        var etc = _volumes.Path;
+        await File.WriteAllTextAsync($"{etc}/resolv.conf", $"nameserver {_network.Host}\nsearch .\noptions timeout:1 attempts:1\n");
+        await File.WriteAllTextAsync($"{etc}/nsswitch.conf", "passwd: files\ngroup: files\nhosts: dns files\n");
+        const string Mount = "for f in resolv.conf nsswitch.conf; do mount --bind $0/$f /etc/$f; done && exec \"$@\"";
+        _pods[1] = _pods[1] with { Launcher = [.. _pods[1].Launcher, "sh", "-c", Mount, etc] };
+        var settings = Manifest.ReadIPv6Settings();
+        settings["Webhook__Persistence__ConnectionString"] = _database.ConnectionString;
+        using var member = CreatePod(0, settings);
+        using var added = CreatePod(1, settings);
+        await member.StartAsync();
+        await RouteAsync("add");
+
+        await added.StartAsync(untilReady: false);
+        await AwaitHealthAsync(added, "not replying", _pods[0].Name);
+        await RouteAsync("del");
+
+        await added.UntilReadyAsync(TimeSpan.FromSeconds(60));
+
+        Task RouteAsync(string verb) =>
+            ToolRun.OfAsync([.. _pods[1].Launcher, "ip", "route", verb, "unreachable", $"{_pods[0].Address}"]);
     }
 
     [Fact]

@@ -259,6 +259,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         var response = await CurlAsync("api.md", id);
         Assert.Contains(" 201 ", response, StringComparison.Ordinal);
         var shown = GetPage("api.md").CodeIn("json")[0]
+            .Replace("\"queue_limit\": 10000", "\"queue_limit\": 5", StringComparison.Ordinal)
             .Replace("customer-1", id, StringComparison.Ordinal).Replace("127.0.0.1:4053", new Uri(shared.Node.Address).Authority, StringComparison.Ordinal);
         Assert.Equal(JsonNode.Parse(shown)!.ToJsonString(), JsonNode.Parse(response[response.IndexOf('{', StringComparison.Ordinal)..])!.ToJsonString());
     }

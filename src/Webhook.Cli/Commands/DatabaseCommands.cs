@@ -132,7 +132,7 @@ internal static class DatabaseCommands
             encrypted == 0
                 ? "No unencrypted key was found. Nothing was changed."
                 : $"Encrypted {CountText.Count(encrypted, "key")}. Every node and every restore now needs the secrets "
-                    + "certificate. Earlier backups still have unencrypted keys, so take a new backup, and delete them.");
+                    + "certificate. Take a new backup, and delete the earlier backups, which have the unencrypted keys.");
     }
 
     private static int Succeed(string message)

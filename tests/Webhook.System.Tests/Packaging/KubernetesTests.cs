@@ -167,7 +167,8 @@ public sealed class KubernetesTests : IDisposable
             ? secret.Items?.Select(item => item.Path) ?? Secret.StringData.Keys
             : ["Webhook__Persistence__ConnectionString"];
         var settings = Manifest.EnvironmentOf("job", _folder.Path);
-        var options = NodeEnvironment.OptionsOf(container.Env.Select(e => e.Name).Concat(files).ToDictionary(name => name, name => settings[name]));
+        var options = NodeEnvironment.CommandOptionsOf(
+            container.Env.Select(e => e.Name).Concat(files).ToDictionary(name => name, name => settings[name]));
         Assert.Equal(command != "migrate", options.Secrets.IsProtected);
     }
 

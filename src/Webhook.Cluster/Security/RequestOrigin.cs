@@ -63,7 +63,8 @@ internal static class RequestOrigin
             StatusCodes.Status400BadRequest,
             null,
             "This node has no API keys, so it rejects requests with a proxy's forwarded headers: every client of the proxy would "
-                + "be an operator. Configure Webhook:ApiKeys, or connect to the node directly.");
+                + "be an operator. Configure Webhook:ApiKeys, or connect to the node directly.",
+            Problems.ProblemType.For(StatusCodes.Status400BadRequest, "Host"));
 
     private static IResult Rejection =>
         Problems.Problem.Create(

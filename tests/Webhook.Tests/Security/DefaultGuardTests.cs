@@ -88,6 +88,7 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
         node.Http.DefaultRequestHeaders.Add("X-Forwarded-For", "192.0.2.1");
         var (status, problem) = await node.CallAsync(HttpMethod.Get, "/v1/subscriptions");
         Assert.Equal(HttpStatusCode.BadRequest, status);
+        Assert.EndsWith(":foreign-call", problem.GetProperty("type").GetString(), StringComparison.Ordinal);
         Assert.Contains("Webhook:ApiKeys", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
 

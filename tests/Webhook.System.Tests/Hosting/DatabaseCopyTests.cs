@@ -2,6 +2,7 @@ using System.Globalization;
 using LinqToDB.Data;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting;
+using Webhook.Cluster.Security;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Tests.Released;
@@ -24,6 +25,8 @@ public sealed class DatabaseCopyTests : IDisposable
     [InlineData(DatabaseProvider.MySql)]
     public async Task Every_value_arrives_in_a_migrated_database_and_the_source_is_unchanged(string provider)
     {
+        // The other tests copy the released database as it is, without this table.
+        await _source.OpenDatabase().EnsureAsync(SignOutTable.Definition);
         // These rows are only in the write-ahead log, as after a crash.
         await ChangeSourceAsync("""
             INSERT INTO webhook_links VALUES ('a', 1), ('A', 2);
@@ -147,15 +150,6 @@ public sealed class DatabaseCopyTests : IDisposable
         await using var target = await StoredNode.CreateAsync(DatabaseProvider.PostgreSql);
         Assert.Contains(word, await target.RunAsync(1, "copy", "--from", _source.File), StringComparison.Ordinal);
         await target.RunAsync(2, "verify");
-    }
-
-    [Fact]
-    public async Task Source_of_a_version_without_stored_sign_outs_is_copied()
-    {
-        await ChangeSourceAsync("DROP TABLE webhook_sign_outs");
-        await using var target = await StoredNode.CreateAsync(DatabaseProvider.PostgreSql);
-        await target.RunAsync(0, "copy", "--from", _source.File);
-        await target.RunAsync(0, "verify");
     }
 
     [Fact]

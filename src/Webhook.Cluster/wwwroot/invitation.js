@@ -35,8 +35,9 @@ const post = async (step, fields = {}) => {
     if (!input || input === document.activeElement) announce(error);
     input?.setAttribute('aria-invalid', 'true');
     input?.focus();
+    // A secret and a link stay on the page, which may have the only copy.
     if (response.status === 410) {
-      form.hidden = byId('created').hidden = true;
+      form.hidden = true;
       byId('gone').hidden = false;
     }
   } catch {
@@ -94,11 +95,14 @@ form.addEventListener('submit', async event => {
   const button = form.querySelector('button');
   const fields = Object.fromEntries(new FormData(form));
   button.disabled = true;
-  const step = await post('accept', fields);
+  // Opening renews the cookie with which this browser can get its result again if the response is lost.
+  const opened = await post('open');
+  const step = opened?.created === false ? await post('accept', fields) : opened;
   button.disabled = false;
   if (!step) return;
   form.reset();
   showCreated(step);
+  if (step.repeated) report('warning', 'An earlier request had already created the webhook. If you have edited the form since then, make those changes in the portal.');
   // No test yet: an endpoint that verifies signatures would fail it until it has the secret.
   if (form.dataset.verifies === 'yes' && fields.contact_email.trim()) verify();
 });
@@ -120,7 +124,7 @@ for (const row of document.querySelectorAll('.copy')) {
 }
 
 post('open').then(step => {
-  if (step?.portal) {
+  if (step?.portal || step?.secret) {
     showCreated(step);
   } else if (step?.created) {
     location.replace(new URL(portalOf(step), document.baseURI));

@@ -168,7 +168,7 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
         await _listener.HearAsync("absolute");
         await url.FillAsync(Endpoint.UrlOf("well"));
         await url.PressAsync("Enter");
-        await _listener.HearAsync("only once");
+        await _listener.HearAsync("Copy it now");
         await Button("Send test").ClickAsync();
         await _listener.HearAsync("Test delivered");
     }

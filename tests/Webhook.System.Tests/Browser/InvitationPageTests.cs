@@ -37,7 +37,7 @@ public sealed class InvitationPageTests(DashboardCluster cluster, Chromium chrom
 
         await phone.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
         await phone.By(AriaRole.Button, "Create webhook").ClickAsync();
-        await phone.SaysAsync("shown only once");
+        await phone.SaysAsync("Copy it now");
         var secret = await phone.By(AriaRole.Textbox, "Signing secret").InputValueAsync();
         await phone.AssertAccessibleAsync();
         await phone.AssertNoSidewaysScrollAsync();
@@ -71,10 +71,16 @@ public sealed class InvitationPageTests(DashboardCluster cluster, Chromium chrom
         await Expect(Window.Labelled("Contact email (optional)")).ToBeFocusedAsync();
         await Window.Labelled("Contact email (optional)").FillAsync(" ann@example.com ");
         await Window.By(AriaRole.Button, "Create webhook").ClickAsync();
-        await Window.SaysAsync("shown only once");
+        await Window.SaysAsync("Copy it now");
         await Window.AssertAccessibleAsync();
 
         // A phone may reload the page while the customer switches to another app.
+        var secret = await Window.Page.Locator("#secret").InputValueAsync();
+        await Window.Page.ReloadAsync();
+        await Expect(Window.Page.Locator("#secret")).ToHaveValueAsync(secret);
+
+        // After an hour, only the session is left.
+        await Window.Page.Context.ClearCookiesAsync(new() { Name = "webhook-setup" });
         await Window.Page.ReloadAsync();
         await Window.SaysAsync("If you did not save it");
         await Expect(Window.Page.Locator("#secret")).ToHaveValueAsync("");
@@ -99,6 +105,36 @@ public sealed class InvitationPageTests(DashboardCluster cluster, Chromium chrom
         await phone.By(AriaRole.Button, "Open portal").ClickAsync();
         await phone.SaysAsync("ann@example.com");
         Assert.DoesNotContain(leaks, referrer => referrer.Contains(new Uri(saved).Fragment[1..], StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_retry_after_a_lost_response_shows_the_secret_and_the_link_and_a_refused_test_keeps_them()
+    {
+        using var invited = await Cluster.Nodes[0].Api.PostAsJsonAsync("/v1/subscriptions/invited-8/link", new { invite = true });
+        var invitation = (await invited.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("link").GetString()!;
+        await using var phone = await _chromium.OpenAsync(Cluster.Nodes[0].Setup.Url, BrowserWindow.Hand);
+        await phone.Page.RouteAsync("**/accept", async route =>
+        {
+            await route.FetchAsync();
+            await phone.Page.Context.ClearCookiesAsync(new() { Name = "webhook-session" });
+            await route.AbortAsync();
+        });
+        await phone.Page.GotoAsync(invitation);
+        await phone.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
+        await phone.By(AriaRole.Button, "Create webhook").ClickAsync();
+        await phone.SaysAsync("The request failed");
+
+        await phone.By(AriaRole.Button, "Create webhook").ClickAsync();
+
+        await phone.SaysAsync("already created");
+        await phone.By(AriaRole.Button, "Send test").ClickAsync();
+        await phone.SaysAsync("Test delivered");
+        await phone.ShootAsync("invitation-retried");
+        using var revoked = await Cluster.Nodes[0].Api.DeleteAsync(new Uri("/v1/subscriptions/invited-8/links", UriKind.Relative));
+        await phone.By(AriaRole.Button, "Send test").ClickAsync();
+        await phone.SaysAsync("was revoked");
+        await Expect(phone.By(AriaRole.Textbox, "Signing secret")).ToHaveValueAsync(new Regex("^whsec_"));
+        await Expect(phone.By(AriaRole.Textbox, "Portal link")).ToBeVisibleAsync();
     }
 
     private static string AsRewrittenByAGateway(string link) => link.Replace("#", "%23", StringComparison.Ordinal);

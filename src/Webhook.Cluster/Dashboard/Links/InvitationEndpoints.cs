@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.AspNetCore.Http.Extensions;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
@@ -6,6 +7,7 @@ using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Delivery;
 using Webhook.Domain;
@@ -20,15 +22,12 @@ namespace Webhook.Cluster.Dashboard.Links;
 /// </summary>
 internal static class InvitationEndpoints
 {
-    private static IResult Expired => Problem.Create(
-        StatusCodes.Status410Gone, null, "This invitation has expired, was revoked or is incomplete. Request a new invitation.",
-        ProblemType.For(StatusCodes.Status409Conflict, null));
+    private static IResult Expired => Gone("This invitation has expired or is incomplete. Request a new invitation.");
 
-    private static IResult Used => Problem.Create(
-        StatusCodes.Status410Gone, null,
-        "This webhook has already been set up, so the invitation is no longer valid. To manage the webhook, open the portal "
-            + "link that was shown after setup.",
-        ProblemType.For(StatusCodes.Status409Conflict, null));
+    private static IResult Revoked => Gone("This invitation was revoked. Request a new invitation.");
+
+    private static IResult Used => Gone(
+        "This webhook has already been set up. To manage it, open your portal link, or request a new link.");
 
     private static IResult Unavailable => Problem.Create(
         StatusCodes.Status503ServiceUnavailable, null, "The service is temporarily unavailable. Try again in a few minutes.");
@@ -42,40 +41,58 @@ internal static class InvitationEndpoints
         pages.MapPost($"{CustomerLinks.InvitationPage}/verify", VerifyAsync);
     }
 
-    /// <summary>Validates the invitation before the form is shown. Nothing is changed, so link scanners do no harm.</summary>
-    private static async Task<IResult> OpenAsync(
-        HttpContext context, [AsParameters] LinkReader reader, LinkIssuer links, [FromForm] string? token)
-    {
-        var (invitation, error) = await ReadAsync(reader, token);
-        return invitation is null
-            ? error!
-            : await reader.Client.AskAsync(new GetSubscription(invitation.SubscriptionId), context.RequestAborted) switch
-            {
-                { Rejection.Reason: CommandError.NotFound } => Results.Ok(new Step(invitation.SubscriptionId, false)),
-                { Value: { } view } => await CustomerLinkEndpoints.HasPortalAccessAsync(context, view)
-                    ? Results.Ok(new Step(view.Id, true, await SessionLinkAsync(context, links, view)))
-                    : Used,
-                _ => Unavailable,
-            };
-    }
+    private static IResult Gone(string detail) =>
+        Problem.Create(StatusCodes.Status410Gone, null, detail, ProblemType.For(StatusCodes.Status409Conflict, null));
 
     /// <summary>
-    /// Creates the subscription with a signing secret, starts a portal session, and returns a portal link for later visits.
-    /// The session and the link have the invitation's issuer and revocation count, and its lifetime starts again for them.
+    /// Validates the invitation before the form is shown, and before each submission. Nothing is stored, so link scanners do no
+    /// harm.
     /// </summary>
-    private static async Task<IResult> AcceptAsync(
-        HttpContext context, [AsParameters] LinkReader reader, SubscriptionOperations operations, LinkIssuer links,
-        TimeProvider clock, [FromForm] string? token, [FromForm(Name = "callback_url")] string? url,
-        [FromForm] string? authorization, [FromForm(Name = "contact_email")] string? contact)
+    private static async Task<IResult> OpenAsync([AsParameters] Visit visit)
     {
-        var (invitation, error) = await ReadAsync(reader, token);
+        var (invitation, error) = await ReadAsync(visit);
         if (invitation is null)
         {
             return error!;
         }
 
-        var (id, issuedBy, revocations) = invitation;
-        var secret = WebhookSignature.GenerateSecret();
+        var reply = await visit.Client.AskAsync(new GetSubscription(invitation.SubscriptionId), visit.Context.RequestAborted);
+        if (reply.Value is { } view)
+        {
+            return await ResumeAsync(visit, view);
+        }
+
+        if (reply.Rejection is not { Reason: CommandError.NotFound })
+        {
+            return Unavailable;
+        }
+
+        if (visit.ValidInvitation is null)
+        {
+            return Expired;
+        }
+
+        visit.Setups.Start(visit.Context, visit.Token, invitation);
+        return Results.Ok(new Step(invitation.SubscriptionId, false));
+    }
+
+    /// <summary>Creates the subscription with a signing secret, and returns that secret with a portal link.</summary>
+    private static async Task<IResult> AcceptAsync(
+        [AsParameters] Visit visit, SubscriptionOperations operations, [FromForm(Name = "callback_url")] string? url,
+        [FromForm] string? authorization, [FromForm(Name = "contact_email")] string? contact)
+    {
+        var (invitation, error) = await ReadAsync(visit);
+        if (invitation is null)
+        {
+            return error!;
+        }
+
+        if (visit.ValidInvitation is null)
+        {
+            return await OpenAsync(visit);
+        }
+
+        var secret = visit.Setup?.Secret ?? WebhookSignature.GenerateSecret();
         var change = SettingsChange.None with
         {
             CallbackUrl = new Optional<string>(!string.IsNullOrWhiteSpace(url), url),
@@ -83,19 +100,13 @@ internal static class InvitationEndpoints
             SigningSecret = new Secret(secret),
             ContactEmail = new Optional<string>(!string.IsNullOrWhiteSpace(contact), contact),
         };
-        switch (await operations.AcceptInvitationAsync(Invited(context, invitation), id, change))
+        switch (await operations.AcceptInvitationAsync(Invited(visit.Context, invitation), invitation.SubscriptionId, change))
         {
             case { Value.View: { } view }:
-                var link = new CustomerLink(id, view.Generation, issuedBy, revocations);
-                var until = clock.GetUtcNow() + (invitation.ValidFor ?? CustomerLinks.DefaultLifetime);
-                if (!context.User.IsInRole(nameof(ApiRole.Operator)))
-                {
-                    await Session.AddAsync(context, CustomerSession.Create(link, until, clock.GetUtcNow()));
-                }
-
-                return Results.Ok(new Step(id, true, await ReissueAsync(context, links, link, until), view.Warning, secret));
+                var portal = await GrantAccessAsync(visit, invitation, view, visit.Clock.GetUtcNow());
+                return Results.Ok(new Step(view.Id, true, portal, view.Warning, secret));
             case { Rejection.Reason: CommandError.Exists }:
-                return Used;
+                return await OpenAsync(visit);
             case { Rejection: { Reason: CommandError.Invalid } invalid }:
                 return Problem.Create(StatusCodes.Status422UnprocessableEntity, invalid.Field, invalid.Detail);
             default:
@@ -103,14 +114,58 @@ internal static class InvitationEndpoints
         }
     }
 
-    private static Task<IResult> TestAsync(
-        HttpContext context, [AsParameters] LinkReader reader, SubscriptionOperations operations, [FromForm] string? token) =>
-        FollowUpAsync(context, reader, token, (caller, view) => operations.TestAsync(caller, view), DescribeTest);
+    /// <summary>Responds for a subscription that exists. Only the browser that created it gets the secret again.</summary>
+    private static async Task<IResult> ResumeAsync(Visit visit, SubscriptionView view)
+    {
+        // Reactivating keeps the secret, but ends all links.
+        if (visit.Setup is { } setup && view is { Generation: 1, Phase: not Phase.Cancelled })
+        {
+            if (await visit.Client.AskAsync(new GetSettings(view.Id), visit.Context.RequestAborted) is not { Value: { } stored })
+            {
+                return Unavailable;
+            }
 
-    private static Task<IResult> VerifyAsync(
-        HttpContext context, [AsParameters] LinkReader reader, CustomerOperations customers, [FromForm] string? token) =>
+            if (stored.Settings.SigningSecret is { } secret && visit.Vault.HaveSameValue(secret, new Secret(setup.Secret)))
+            {
+                var portal = await GrantAccessAsync(visit, setup.Invitation, view, setup.StartedAt);
+                return Results.Ok(new Step(view.Id, true, portal, Secret: setup.Secret) { Repeated = true });
+            }
+        }
+
+        return await CustomerLinkEndpoints.HasPortalAccessAsync(visit.Context, view)
+            ? Results.Ok(new Step(view.Id, true, await SessionLinkAsync(visit, view)) { Repeated = true })
+            : Used;
+    }
+
+    /// <summary>
+    /// Starts a portal session, and returns a link for later visits. Both have the invitation's issuer and revocation number,
+    /// and its lifetime starts again at <paramref name="acceptedAt"/>. Returns null if that lifetime is over.
+    /// </summary>
+    private static async Task<IssuedLink?> GrantAccessAsync(
+        Visit visit, Invitation invitation, SubscriptionView view, DateTimeOffset acceptedAt)
+    {
+        var now = visit.Clock.GetUtcNow();
+        var until = acceptedAt + (invitation.ValidFor ?? CustomerLinks.DefaultLifetime);
+        if (until <= now)
+        {
+            return null;
+        }
+
+        var link = new CustomerLink(view.Id, view.Generation, invitation.IssuedBy, invitation.Revocations);
+        if (!visit.Context.User.IsInRole(nameof(ApiRole.Operator)))
+        {
+            await Session.AddAsync(visit.Context, CustomerSession.Create(link, until, now));
+        }
+
+        return await ReissueAsync(visit, link, until);
+    }
+
+    private static Task<IResult> TestAsync([AsParameters] Visit visit, SubscriptionOperations operations) =>
+        FollowUpAsync(visit, (caller, view) => operations.TestAsync(caller, view), DescribeTest);
+
+    private static Task<IResult> VerifyAsync([AsParameters] Visit visit, CustomerOperations customers) =>
         FollowUpAsync(
-            context, reader, token, (caller, view) => customers.SendVerificationEmailAsync(caller, view),
+            visit, (caller, view) => customers.SendVerificationEmailAsync(caller, view),
             (sent, _) => new Notice("info", ChangeResult.From(sent).Text));
 
     /// <summary>
@@ -118,23 +173,22 @@ internal static class InvitationEndpoints
     /// during the step loses neither the session cookie nor the portal link.
     /// </summary>
     private static async Task<IResult> FollowUpAsync<T>(
-        HttpContext context, LinkReader reader, string? token, Func<Caller, SubscriptionView, Task<Result<T>>> run,
-        Func<T, SubscriptionView, Notice> describe)
+        Visit visit, Func<Caller, SubscriptionView, Task<Result<T>>> run, Func<T, SubscriptionView, Notice> describe)
         where T : class
     {
-        var (invitation, error) = await ReadAsync(reader, token);
+        var (invitation, error) = await ReadAsync(visit);
         if (invitation is null)
         {
             return error!;
         }
 
         var id = invitation.SubscriptionId;
-        if (await reader.Client.AskAsync(new GetSubscription(id), context.RequestAborted) is not { Value: { } view })
+        if (await visit.Client.AskAsync(new GetSubscription(id), visit.Context.RequestAborted) is not { Value: { } view })
         {
             return Unavailable;
         }
 
-        var reply = await run(Invited(context, invitation), view);
+        var reply = await run(Invited(visit.Context, invitation), view);
         return !reply.IsRejected ? Results.Ok(describe(reply.Value, view))
             : reply.Rejection == OperationRunner.NotAllowed ? Used
             : Results.Ok(new Notice("warn", reply.Rejection.Detail));
@@ -156,26 +210,30 @@ internal static class InvitationEndpoints
     /// Returns the link behind this browser's session, for a customer whose page reloaded before the link was saved. The session
     /// may come from a link that expires before the invitation, so the invitation's expiry does not apply.
     /// </summary>
-    private static async Task<IssuedLink?> SessionLinkAsync(HttpContext context, LinkIssuer links, SubscriptionView view) =>
-        CustomerSession.Find(context.User, view.Id) is { } session && CustomerSession.GetLinkExpiry(session) is { } until
-            ? await ReissueAsync(context, links, CustomerSession.GetLink(session)!, until)
+    private static async Task<IssuedLink?> SessionLinkAsync(Visit visit, SubscriptionView view) =>
+        CustomerSession.Find(visit.Context.User, view.Id) is { } session && CustomerSession.GetLinkExpiry(session) is { } until
+            ? await ReissueAsync(visit, CustomerSession.GetLink(session)!, until)
             : null;
 
-    private static async Task<IssuedLink?> ReissueAsync(
-        HttpContext context, LinkIssuer links, CustomerLink link, DateTimeOffset until)
+    private static async Task<IssuedLink?> ReissueAsync(Visit visit, CustomerLink link, DateTimeOffset until)
     {
-        var origin = UriHelper.BuildAbsolute(context.Request.Scheme, context.Request.Host, context.Request.PathBase);
-        return (await links.ReissueAsync(link, until, origin)).Value;
+        var request = visit.Context.Request;
+        var origin = UriHelper.BuildAbsolute(request.Scheme, request.Host, request.PathBase);
+        return (await visit.Issuer.ReissueAsync(link, until, origin)).Value;
     }
 
-    private static async Task<(Invitation? Invitation, IResult? Error)> ReadAsync(LinkReader reader, string? token)
+    /// <summary>Returns an expired invitation too if this browser has begun to use it. It must then create nothing.</summary>
+    private static async Task<(Invitation? Invitation, IResult? Error)> ReadAsync(Visit visit)
     {
         try
         {
-            return reader.Links.DecryptInvitation(token ?? "") is var (invitation, _)
-                && await reader.Revocations.ReadAsync(invitation.SubscriptionId) == invitation.Revocations
-                    ? (invitation, null)
-                    : (null, Expired);
+            if ((visit.ValidInvitation ?? visit.Setup?.Invitation) is not { } invitation)
+            {
+                return (null, Expired);
+            }
+
+            var isRevoked = await visit.Revocations.ReadAsync(invitation.SubscriptionId) != invitation.Revocations;
+            return isRevoked ? (null, Revoked) : (invitation, null);
         }
         catch (Exception e) when (Database.IsFault(e))
         {
@@ -186,14 +244,30 @@ internal static class InvitationEndpoints
     private static Caller Invited(HttpContext context, Invitation invitation) =>
         Caller.From(context, Via.Link) with { Invitation = invitation };
 
+    /// <summary>A request from the invitation page, with the services that its steps share.</summary>
+    [SuppressMessage("Performance", "CA1812", Justification = "Instantiated by [AsParameters] binding.")]
+    private sealed record Visit(
+        HttpContext Context, [FromForm] string? Token, CustomerLinks Links, LinkIssuer Issuer, LinkRevocations Revocations,
+        SetupCookie Setups, SubscriptionClient Client, SecretVault Vault, TimeProvider Clock)
+    {
+        /// <summary>Null if the token has expired or is malformed.</summary>
+        public Invitation? ValidInvitation => Links.DecryptInvitation(Token ?? "")?.Invitation;
+
+        public InvitationSetup? Setup => Setups.Find(Context, Token);
+    }
+
     /// <summary>How far the customer has got.</summary>
     /// <param name="Subscription">The subscription id.</param>
     /// <param name="Created">Whether the subscription exists and this browser can open its portal.</param>
     /// <param name="Portal">The portal link for the customer to keep.</param>
     /// <param name="Warning">Why the saved settings are unlikely to work.</param>
-    /// <param name="Secret">The signing secret, only in the response that creates the subscription.</param>
+    /// <param name="Secret">The signing secret, only for the browser that created the subscription.</param>
     private sealed record Step(
-        string Subscription, bool Created, IssuedLink? Portal = null, string? Warning = null, string? Secret = null);
+        string Subscription, bool Created, IssuedLink? Portal = null, string? Warning = null, string? Secret = null)
+    {
+        /// <summary>Whether the subscription existed before this request, which has therefore saved nothing.</summary>
+        public bool Repeated { get; init; }
+    }
 
     /// <summary>A step's result for display.</summary>
     /// <param name="Tone">The severity, as the suffix of a <c>tone-</c> CSS class.</param>

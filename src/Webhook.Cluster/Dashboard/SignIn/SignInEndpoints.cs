@@ -84,7 +84,7 @@ internal static class SignInEndpoints
         }
     }
 
-    private static async Task<IResult> SignOutAsync(HttpContext context, SignOuts signOuts, ApiKeyRing keys)
+    private static async Task<IResult> SignOutAsync(HttpContext context, SignOuts signOuts, SetupCookie setups, ApiKeyRing keys)
     {
         if (keys.IsEmpty)
         {
@@ -96,6 +96,7 @@ internal static class SignInEndpoints
             : null;
         await signOuts.AddAsync(context.User);
         await context.SignOutAsync(Session.SchemeName);
+        setups.Delete(context);
         return Results.LocalRedirect(
             PageForms.UrlFor(
                 context,

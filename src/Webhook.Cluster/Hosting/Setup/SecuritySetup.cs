@@ -34,7 +34,7 @@ internal static class SecuritySetup
 
     private static void AddSessions(this IServiceCollection services, bool hasKeys)
     {
-        services.AddSingleton<SignOutTable>().AddSingleton<SignOuts>();
+        services.AddSingleton<SignOutTable>().AddSingleton<SignOuts>().AddSingleton<SetupCookie>();
         services.AddSingleton(s => ActivatorUtilities.CreateInstance<SessionValidator>(
             s,
             (string id, CancellationToken cancellation) =>

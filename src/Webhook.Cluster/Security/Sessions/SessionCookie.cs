@@ -47,7 +47,7 @@ internal static class SessionCookie
     }
 
     /// <summary>Behind a proxy that is not trusted, a request seems to use HTTP. Cookies ignore the port.</summary>
-    private static bool IsForHttpsHost(HttpRequest request, string? publicUrl) =>
+    public static bool IsForHttpsHost(HttpRequest request, string? publicUrl) =>
         Uri.TryCreate(publicUrl, UriKind.Absolute, out var url)
         && url.Scheme == Uri.UriSchemeHttps
         && Uri.TryCreate($"https://{request.Host.ToUriComponent()}", UriKind.Absolute, out var requested)

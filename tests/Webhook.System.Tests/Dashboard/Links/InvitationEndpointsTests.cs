@@ -32,6 +32,7 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
         using var customer = new ScriptlessBrowser(_node);
         using var stranger = new ScriptlessBrowser(_node);
         Assert.Equal(HttpStatusCode.OK, await PostAsync(customer, "open", token));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync(stranger, "open", token));
         Assert.Equal(HttpStatusCode.UnprocessableEntity, await PostAsync(customer, "accept", token, "example.com"));
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Get, "/v1/subscriptions/invited-1")).Status);
 
@@ -44,6 +45,98 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
 
         Assert.Equal("Bearer of-this-test", Assert.Single(endpoint.All).Headers["Authorization"]);
         Assert.Equal(endpoint.Url, (await _node.GetAsync("/v1/subscriptions/invited-1")).GetProperty("callback_url").GetString());
+    }
+
+    [Theory]
+    [InlineData("open")]
+    [InlineData("accept")]
+    public async Task The_browser_that_lost_the_response_gets_the_same_secret_and_a_session(string step)
+    {
+        var token = await InviteAsync($"lost-{step}");
+        using var customer = new ScriptlessBrowser(_node);
+        var secret = await AcceptAndLoseSessionAsync(customer, token);
+        await PostAsync(customer, "open", await InviteAsync($"lost-{step}-other"));
+
+        var again = await StepAsync(customer, step, token);
+
+        Assert.Equal(secret, again.GetProperty("secret").GetString());
+        Assert.NotEmpty(TokenOf(again.GetProperty("portal")));
+        using var portal = await customer.GetAsync($"/subscriptions/lost-{step}");
+        Assert.Equal(HttpStatusCode.OK, portal.StatusCode);
+    }
+
+    [Theory]
+    [InlineData("sign-out")]
+    [InlineData("revocation")]
+    [InlineData("rotation")]
+    [InlineData("reactivation")]
+    public async Task The_result_is_not_repeated_after_a(string change)
+    {
+        var path = $"/v1/subscriptions/after-{change}";
+        var token = await InviteAsync($"after-{change}");
+        using var customer = new ScriptlessBrowser(_node);
+        await AcceptAndLoseSessionAsync(customer, token);
+
+        switch (change)
+        {
+            case "sign-out":
+                await StepAsync(customer, "open", token);
+                (await customer.SubmitAsync("/link", "/sign-out")).Dispose();
+                break;
+            case "revocation":
+                await _node.OkAsync(HttpMethod.Delete, $"{path}/links");
+                break;
+            case "rotation":
+                await _node.OkAsync(HttpMethod.Post, $"{path}/secret");
+                break;
+            default:
+                await _node.OkAsync(HttpMethod.Delete, path);
+                await _node.CreateAsync($"after-{change}", Url);
+                break;
+        }
+
+        Assert.Equal(HttpStatusCode.Gone, await PostAsync(customer, "open", token));
+    }
+
+    [Fact]
+    public async Task The_result_is_repeated_for_an_hour_and_does_not_extend_its_link()
+    {
+        var clock = new LaterClock();
+        await using var node = await ApiNode.StartAsync(null, clock.AddTo, KeyedNode.Keys);
+        var invitation = new Invitation("brief", "ops", 0) { ValidFor = TimeSpan.FromMinutes(10) };
+        var token = node.Services.GetRequiredService<CustomerLinks>().EncryptInvitation(invitation, clock.GetUtcNow().AddDays(1));
+        using var customer = new ScriptlessBrowser(node);
+        var secret = await AcceptAndLoseSessionAsync(customer, token);
+
+        clock.Later = TimeSpan.FromMinutes(50);
+        var again = await StepAsync(customer, "open", token);
+        Assert.Equal(secret, again.GetProperty("secret").GetString());
+        Assert.DoesNotContain("valid_until", again.GetRawText(), StringComparison.Ordinal);
+
+        clock.Later = TimeSpan.FromHours(1);
+        Assert.Equal(HttpStatusCode.Gone, await PostAsync(customer, "open", token));
+    }
+
+    [Fact]
+    public async Task An_expired_invitation_creates_nothing_but_still_serves_the_browser_that_used_it()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        var links = _node.Services.GetRequiredService<CustomerLinks>();
+        using var customer = new ScriptlessBrowser(_node);
+        await PostAsync(customer, "open", "warm-up");
+        var until = DateTimeOffset.UtcNow.AddSeconds(10);
+        var unused = links.EncryptInvitation(new Invitation("expired-unused", "ops", 0), until);
+        var used = links.EncryptInvitation(new Invitation("expired-used", "ops", 0), until);
+        Assert.Equal(HttpStatusCode.OK, await PostAsync(customer, "open", unused));
+        await PostAsync(customer, "open", used);
+        Assert.Equal(HttpStatusCode.OK, await PostAsync(customer, "accept", used, endpoint.Url));
+
+        await Eventually.TrueAsync(() => links.DecryptInvitation(used) is null, "the invitations have expired", 30);
+
+        Assert.Equal(HttpStatusCode.Gone, await PostAsync(customer, "accept", unused));
+        Assert.Equal(HttpStatusCode.OK, await PostAsync(customer, "test", used));
+        var again = await StepAsync(customer, "open", used);
+        Assert.StartsWith("whsec_", again.GetProperty("secret").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -174,10 +267,24 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
         return response.StatusCode;
     }
 
-    private static async Task<string> PortalTokenAsync(ScriptlessBrowser browser, string step, string token)
+    private static async Task<JsonElement> StepAsync(ScriptlessBrowser browser, string step, string token)
     {
-        using var response = await browser.SubmitAsync("/link/invite", $"/link/invite/{step}", ("token", token), ("callback_url", Url));
-        return TokenOf(JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync()).GetProperty("portal"));
+        using var response = await browser.SubmitAsync(
+            "/link/invite", $"/link/invite/{step}", ("token", token), ("callback_url", Url));
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        return JsonSerializer.Deserialize<JsonElement>(await response.Content.ReadAsStringAsync());
+    }
+
+    private static async Task<string> PortalTokenAsync(ScriptlessBrowser browser, string step, string token) =>
+        TokenOf((await StepAsync(browser, step, token)).GetProperty("portal"));
+
+    /// <summary>Leaves the browser as a lost response would, and returns the secret that the response had.</summary>
+    private static async Task<string?> AcceptAndLoseSessionAsync(ScriptlessBrowser browser, string token)
+    {
+        await StepAsync(browser, "open", token);
+        var lost = await StepAsync(browser, "accept", token);
+        browser.Cookies.GetAllCookies()["webhook-session"]!.Expired = true;
+        return lost.GetProperty("secret").GetString();
     }
 
     private async Task<string> InviteAsync(string id) => TokenOf(await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/link", Invite));

@@ -129,6 +129,21 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
     }
 
     [Fact]
+    public async Task The_landing_page_keeps_its_link_through_a_reload_until_the_link_is_used()
+    {
+        await Customers.CreateAsync("linked-reload", Endpoint.UrlOf("well"));
+        await Window.Page.GotoAsync(await Customers.LinkAsync("linked-reload"));
+        await Window.By(AriaRole.Button, "Open portal").WaitForAsync();
+
+        await Window.Page.ReloadAsync();
+
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await Window.SaysAsync("Ready for the first event");
+        await Window.Page.GoBackAsync();
+        await Window.By(AriaRole.Link, "Open linked-reload").WaitForAsync();
+    }
+
+    [Fact]
     public async Task A_link_needs_a_click_and_an_intact_token_and_the_token_is_removed_from_the_URL()
     {
         await Customers.CreateAsync("linked-3", Endpoint.UrlOf("well"));

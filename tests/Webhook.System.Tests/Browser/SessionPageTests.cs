@@ -128,7 +128,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await Window.AssertAccessibleAsync();
         await Window.Page.GotoAsync(link);
         await Window.By(AriaRole.Button, "Open portal").ClickAsync();
-        await Window.SaysAsync("This link has expired");
+        await Window.SaysAsync("This link was revoked");
 
         // The expired tab continues once a new link has been opened in another tab.
         await Window.Page.GotoAsync("/subscriptions/moved-1");

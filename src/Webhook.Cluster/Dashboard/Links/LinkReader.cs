@@ -12,14 +12,12 @@ namespace Webhook.Cluster.Dashboard.Links;
 internal sealed record LinkReader(
     CustomerLinks Links, LinkRevocations Revocations, SubscriptionClient Client, ContactTable Contacts)
 {
-    private const string Expired = "This link has expired or is incomplete. Request a new link.";
-
     /// <summary>Returns the validated link, or an error page that explains why <paramref name="token"/> was rejected.</summary>
     public async Task<(OpenedLink? Opened, IResult? Error)> ReadAsync(string? token, CancellationToken cancellation)
     {
         if (Links.Decrypt(token ?? "") is not var (link, until))
         {
-            return Error(StatusCodes.Status410Gone, Expired);
+            return Error(StatusCodes.Status410Gone, "This link has expired or is incomplete. Request a new link.");
         }
 
         var reply = await Client.AskAsync(new GetSubscription(link.SubscriptionId), cancellation);
@@ -43,7 +41,7 @@ internal sealed record LinkReader(
         try
         {
             return await Revocations.ReadAsync(link.SubscriptionId, cancellation) != link.Revocations
-                ? Error(StatusCodes.Status410Gone, Expired)
+                ? Error(StatusCodes.Status410Gone, "This link was revoked. Request a new link.")
                 : (
                     new OpenedLink(
                         link, until, view,

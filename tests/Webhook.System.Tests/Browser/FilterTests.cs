@@ -55,6 +55,43 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
     }
 
     [Fact]
+    public async Task A_ticked_lesson_whose_id_has_a_comma_passes_the_filter()
+    {
+        await Customers.CreateAsync("comma-1", Endpoint.UrlOf("ok"), events: 1);
+        await SendAsync("first");
+        await Window.OpenPortalAsync(await Customers.LinkAsync("comma-1"));
+        await Window.OpenDialogAsync("Edit filter");
+        await Window.Labelled("Selected lessons").CheckAsync();
+        var lessons = Window.By(AriaRole.Group, "Recent lessons").GetByRole(AriaRole.Checkbox);
+        await Expect(lessons).ToHaveCountAsync(2);
+
+        await lessons.First.CheckAsync();
+        await lessons.Last.CheckAsync();
+        await Window.SaysAsync("2 of the last 2 events would be sent");
+        await lessons.Last.UncheckAsync();
+        await Window.SaysAsync("1 of the last 2 events would be sent");
+        await Expect(Window.Labelled("Lesson IDs")).ToHaveValueAsync("\"fire, part 1\"");
+        await Window.ShootAsync("filter-comma", isWhole: false);
+        await Window.LeaveDialogAsync("Save");
+
+        await SendAsync("second");
+        await Customers.UntilAsync("comma-1", v => v.GetProperty("delivered").GetInt64() == 3, "the lesson is delivered");
+        Window.AssertQuiet();
+
+        async Task SendAsync(string eventId)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/comma-1/events");
+            var sample = Lessons.Sample("comma-1", eventId);
+            var lesson = sample.Lesson with { Id = "fire, part 1", Title = "A fire drill" };
+            request.Content = new ByteArrayContent(LessonPayload.Render(sample with { Lesson = lesson }));
+            request.Content.Headers.ContentType = new("application/json");
+            request.Headers.Add("Idempotency-Key", eventId);
+            using var response = await Cluster.Nodes[0].Api.SendAsync(request);
+            response.EnsureSuccessStatusCode();
+        }
+    }
+
+    [Fact]
     public async Task Support_sees_the_replay_deadline_but_cannot_replay()
     {
         await Customers.CreateAsync("picky-2", Endpoint.UrlOf("ok"));

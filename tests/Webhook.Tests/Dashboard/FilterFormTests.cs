@@ -11,7 +11,9 @@ public sealed class FilterFormTests
     [InlineData("score_percent >= lesson.retake_score", "Passed")]
     [InlineData("score_percent >= `72.5`", "MinimumScore")]
     [InlineData("""contains(`["7","a b"]`, lesson.id)""", "Lessons")]
-    [InlineData("""contains(`["a,b"]`, lesson.id)""", "Expression")]
+    [InlineData("""contains(`["a,b"]`, lesson.id)""", "Lessons")]
+    [InlineData("""contains(`["a\rb"]`, lesson.id)""", "Expression")]
+    [InlineData("contains(`[null]`, lesson.id)", "Expression")]
     [InlineData("contains(`[7]`, lesson.id)", "Expression")]
     [InlineData("score_percent >= `80` && score_percent <= `90`", "Expression")]
     public void Opening_and_saving_never_changes_a_filter(string? expression, string kind)
@@ -30,6 +32,20 @@ public sealed class FilterFormTests
     {
         var form = new FilterForm { Kind = FilterKind.MinimumScore, Score = score };
         Assert.Equal((expression, expression.Length == 0), (form.Expression, form.Problem is not null));
+    }
+
+    [Theory]
+    [InlineData("Safety, part 1")]
+    [InlineData("a;b\tc\nd")]
+    [InlineData(" padded ")]
+    [InlineData("\"quoted\"")]
+    [InlineData("\", \"")]
+    public void A_ticked_lesson_keeps_its_exact_id(string id)
+    {
+        var form = new FilterForm { Kind = FilterKind.Lessons, Lessons = $"7, {FilterForm.FormatEntry(id)}, 8" };
+
+        Assert.Equal(["7", id, "8"], form.LessonIds);
+        Assert.Equal(form.Lessons, FilterForm.Parse(form.Expression).Lessons);
     }
 
     [Theory]

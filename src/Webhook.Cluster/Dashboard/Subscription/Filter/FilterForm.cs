@@ -23,15 +23,14 @@ internal sealed partial class FilterForm
 
     public string Score { get; set; } = "80";
 
-    /// <summary>Lesson ids, separated by commas, semicolons, tabs or line breaks.</summary>
+    /// <summary>Lesson ids, separated by commas, semicolons, tabs or line breaks, and quoted as in CSV if necessary.</summary>
     public string Lessons { get; set; } = "";
 
     public string Custom { get; set; } = "";
 
     public IReadOnlyList<string> LessonIds =>
     [
-        .. Lessons.Split([',', ';', '\t', '\r', '\n']).Select(InvisibleCharacters.Trim).Where(id => id.Length > 0)
-            .Distinct(StringComparer.Ordinal),
+        .. EntryPattern.Matches(Lessons).Select(ReadEntry).Where(id => id.Length > 0).Distinct(StringComparer.Ordinal),
     ];
 
     /// <summary>What the user must still enter; null if <see cref="Expression"/> is complete.</summary>
@@ -58,7 +57,7 @@ internal sealed partial class FilterForm
     {
         FilterKind.Passed => "Passed and unscored lessons",
         FilterKind.MinimumScore => $"Score of at least {Score}%, or no score",
-        FilterKind.Lessons => $"{(LessonIds.Count == 1 ? "Lesson" : "Lessons")} {string.Join(", ", LessonIds)}",
+        FilterKind.Lessons => $"{(LessonIds.Count == 1 ? "Lesson" : "Lessons")} {FormatList(LessonIds)}",
         FilterKind.Expression => Custom,
         _ => "None (all lessons)",
     };
@@ -68,6 +67,19 @@ internal sealed partial class FilterForm
 
     [GeneratedRegex(@"^contains\(`(\[.+\])`, lesson\.id\)$")]
     private static partial Regex LessonsPattern { get; }
+
+    /// <summary>An entry of <see cref="Lessons"/>. <c>lesson-list.js</c> has the same pattern.</summary>
+    [GeneratedRegex(""" *"((?:[^"\r]|"")+)" *(?=[,;\t\r\n]|$)|[^,;\t\r\n]+""")]
+    private static partial Regex EntryPattern { get; }
+
+    /// <summary>Whether the list can hold the id. A text area turns a carriage return into a line feed.</summary>
+    public static bool CanList(string id) => !id.Contains('\r', StringComparison.Ordinal);
+
+    /// <summary>Writes an id as an entry of <see cref="Lessons"/>.</summary>
+    public static string FormatEntry(string id) =>
+        id.AsSpan().ContainsAny(",;\t\n\"") || InvisibleCharacters.Trim(id) != id
+            ? $"\"{id.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
+            : id;
 
     /// <summary>Selects the choice that produces exactly this expression, so that saving again never changes a filter.</summary>
     public static FilterForm Parse(string? expression)
@@ -91,12 +103,18 @@ internal sealed partial class FilterForm
         Kind = kind;
     }
 
+    private static string FormatList(IEnumerable<string> ids) => string.Join(", ", ids.Select(FormatEntry));
+
+    private static string ReadEntry(Match entry) => entry.Groups[1] is { Success: true } quoted
+        ? quoted.Value.Replace("\"\"", "\"", StringComparison.Ordinal)
+        : InvisibleCharacters.Trim(entry.Value);
+
     private static string ReadLessons(string expression)
     {
         try
         {
             return LessonsPattern.Match(expression) is { Success: true } list
-                ? string.Join(", ", JsonSerializer.Deserialize<string[]>(list.Groups[1].Value)!)
+                ? FormatList(JsonSerializer.Deserialize<string?[]>(list.Groups[1].Value)!.OfType<string>())
                 : "";
         }
         catch (JsonException)

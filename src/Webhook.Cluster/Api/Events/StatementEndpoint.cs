@@ -46,7 +46,7 @@ internal static class StatementEndpoint
                 await events.OpenStatementAsync(caller, id, from, to, context.RequestAborted),
                 lines => PrefersJson(context.Request)
                     ? Results.Ok(new DeliveryStatement(id, ToEventsAsync(lines)))
-                    : StatementCsv.ToFile(id, lines));
+                    : StatementCsv.ToFile(id, from, to, lines));
     }
 
     /// <summary>A tie means CSV, because some HTTP libraries send <c>application/json, */*</c> by default.</summary>

@@ -98,7 +98,8 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         Assert.Equal(Encoding.UTF8.GetPreamble(), bytes[..3]);
         Assert.Equal("text/csv", page.Content.Headers.ContentType?.MediaType);
         var disposition = page.Content.Headers.ContentDisposition;
-        Assert.Equal(("attachment", $"statement-{Id}.csv"), (disposition?.DispositionType, disposition?.FileName));
+        Assert.Equal("attachment", disposition?.DispositionType);
+        Assert.Equal($"statement-{Id}-{month.Year}-{month.Month:00}.csv", disposition?.FileName);
         var text = Encoding.UTF8.GetString(bytes[3..]);
         const string time = @"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d";
         Assert.Matches(

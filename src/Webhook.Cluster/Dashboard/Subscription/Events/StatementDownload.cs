@@ -29,13 +29,14 @@ internal static class StatementDownload
         // A link on a stale page must not download the statement of the id's next owner.
         view = view.Map(current => current with { Generation = generation ?? current.Generation });
         var since = new DateTimeOffset(year, month, 1, 0, 0, 0, TimeSpan.Zero);
+        var until = since.AddMonths(1);
         var statement = view.IsRejected
             ? view.Rejection
             : await events.OpenStatementAsync(
-                Caller.From(context, Via.Dashboard), view.Value, since, since.AddMonths(1), context.RequestAborted);
+                Caller.From(context, Via.Dashboard), view.Value, since, until, context.RequestAborted);
         return statement switch
         {
-            { Value: { } lines } => StatementCsv.ToFile(id, lines),
+            { Value: { } lines } => StatementCsv.ToFile(id, since, until, lines),
             { Rejection: { Reason: CommandError.Unavailable } rejected } =>
                 Results.Text(rejected.Detail, statusCode: StatusCodes.Status503ServiceUnavailable),
             { Rejection.Reason: CommandError.Invalid } => Results.Text(

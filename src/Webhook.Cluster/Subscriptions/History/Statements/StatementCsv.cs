@@ -9,8 +9,9 @@ internal static class StatementCsv
     public const string ContentType = "text/csv; charset=utf-8";
 
     /// <summary>Creates a streaming file download.</summary>
-    public static IResult ToFile(string subscriptionId, IAsyncEnumerable<StatementLine> lines) =>
-        Results.Stream(stream => WriteAsync(lines, stream), ContentType, $"statement-{subscriptionId}.csv");
+    public static IResult ToFile(
+        string subscriptionId, DateTimeOffset? since, DateTimeOffset? until, IAsyncEnumerable<StatementLine> lines) =>
+        Results.Stream(stream => WriteAsync(lines, stream), ContentType, GetFileName(subscriptionId, since, until));
 
     public static async Task WriteAsync(IAsyncEnumerable<StatementLine> lines, Stream stream)
     {
@@ -28,6 +29,18 @@ internal static class StatementCsv
                     CultureInfo.InvariantCulture,
                     $"{e.Number},{FormatId(e.EventId)},{FormatTime(e.AcceptedAt)},{FormatTime(e.DeliveredAt)},{state}"));
         }
+    }
+
+    /// <summary>The name includes the month if the range is exactly one, in UTC.</summary>
+    private static string GetFileName(string subscriptionId, DateTimeOffset? since, DateTimeOffset? until)
+    {
+        if (since?.UtcDateTime is { Day: 1, TimeOfDay.Ticks: 0 } start
+            && until - since == TimeSpan.FromDays(DateTime.DaysInMonth(start.Year, start.Month)))
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"statement-{subscriptionId}-{start:yyyy-MM}.csv");
+        }
+
+        return $"statement-{subscriptionId}.csv";
     }
 
     /// <summary>

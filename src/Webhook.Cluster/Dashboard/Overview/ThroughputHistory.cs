@@ -13,11 +13,22 @@ public sealed class ThroughputHistory
     private readonly IReadOnlyList<NodeReport> _reports;
     private readonly DateTimeOffset _now;
 
-    public ThroughputHistory(IEnumerable<NodeReport?> reports, DateTimeOffset now)
+    /// <param name="reports">One report for each member; null for a member that did not reply.</param>
+    /// <param name="completeSince">See <see cref="ReportCoverage"/>.</param>
+    /// <param name="now">The end of the hour.</param>
+    public ThroughputHistory(IReadOnlyList<NodeReport?> reports, DateTimeOffset completeSince, DateTimeOffset now)
     {
         _reports = [.. reports.OfType<NodeReport>()];
         _now = now;
+        MissingNodes = reports.Count - _reports.Count;
+        CompleteOnlySince = completeSince > now.AddHours(-1) ? completeSince : null;
     }
+
+    /// <summary>The number of members whose counts are missing, because they did not reply.</summary>
+    public int MissingNodes { get; }
+
+    /// <summary>The time before which counts may have been lost; null if that is over an hour ago.</summary>
+    public DateTimeOffset? CompleteOnlySince { get; }
 
     /// <summary>The lowest round number for the top of a chart's axis whose half is a whole number too.</summary>
     public static long AxisTop(long peak)

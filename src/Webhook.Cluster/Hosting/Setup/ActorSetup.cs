@@ -50,6 +50,7 @@ internal static class ActorSetup
                     var state = services.GetRequiredService<NodeState>();
                     var resolveToIPv6 = services.GetRequiredService<RemotingOptions>().ResolveToIPv6;
                     system.ActorOf(Props.Create(() => new NodeReporter(state.Report, resolveToIPv6)), NodeReporter.Name);
+                    services.GetRequiredService<ReportCoverage>().Track(system);
                     var rejections = services.GetRequiredService<RejectionWriter>();
                     system.ActorOf(Props.Create(() => new RejectionFlushActor(rejections)), RejectionFlush.ActorName);
                     var persistence = Akka.Persistence.Persistence.Instance.Apply(system);

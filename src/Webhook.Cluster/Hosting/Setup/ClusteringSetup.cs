@@ -46,6 +46,7 @@ internal static class ClusteringSetup
             .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
                 s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
             .AddSingleton<ClusterReports>()
+            .AddSingleton<ReportCoverage>()
             .AddSingleton(s =>
             {
                 var region = s.GetRequiredService<IRequiredActor<SubscriptionActor>>();

@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
@@ -31,6 +32,15 @@ public sealed record SubscriptionListOrder(SubscriptionListColumn Column, bool I
 {
     public static readonly SubscriptionListOrder ById = new(SubscriptionListColumn.Id, IsDescending: false);
 
+    /// <summary>A row keeps its first failure until the next delivery, although the list may no longer show an outage.</summary>
+    private static readonly Expression<Func<SubscriptionListRecord, int>> HasNoOutage = r =>
+        r.FailingSince == null
+        || r.Phase == nameof(Phase.Paused)
+        || r.Phase == nameof(Phase.Cancelled)
+        || (r.FactsSequence == r.SequenceNumber && r.IsEndpointWorking == 1)
+            ? 1
+            : 0;
+
     /// <summary>A column's default direction: alphabetical for names, otherwise worst first.</summary>
     public static SubscriptionListOrder By(SubscriptionListColumn column) => new(
         column,
@@ -43,8 +53,7 @@ public sealed record SubscriptionListOrder(SubscriptionListColumn Column, bool I
             SubscriptionListColumn.Host => Sort(rows, r => r.Host),
             SubscriptionListColumn.Status => (IsDescending ? masked.OrderBy(r => r.Mask) : masked.OrderByDescending(r => r.Mask))
                 .ThenBy(r => r.Row.Id).Select(r => r.Row),
-            SubscriptionListColumn.Failing =>
-                SortTimes(rows, r => r.FailingSince == null ? 1 : 0, r => r.FailingSince, IsDescending),
+            SubscriptionListColumn.Failing => SortTimes(rows, HasNoOutage, r => r.FailingSince, IsDescending),
             SubscriptionListColumn.Queued => Sort(rows, r => r.Undelivered),
             SubscriptionListColumn.Oldest =>
                 SortTimes(rows, r => r.OldestQueuedAt == null || r.Undelivered == 0 ? 1 : 0, r => r.OldestQueuedAt, IsDescending),

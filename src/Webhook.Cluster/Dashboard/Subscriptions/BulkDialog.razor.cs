@@ -41,7 +41,8 @@ public sealed partial class BulkDialog
     private string FilterText => string.Join(", ", new[]
     {
         Filter.Phase is null ? "in any phase" : $"in phase {Filter.Phase}",
-        string.IsNullOrWhiteSpace(Filter.Text) ? null : $"with “{Filter.Text.Trim()}” in the ID or host",
+        Filter.ExactHosts.Any() ? $"with the host {string.Join(" and ", Filter.ExactHosts.Distinct())}" : null,
+        Filter.Fragments.Any() ? $"with “{string.Join(' ', Filter.Fragments)}” in the ID or host" : null,
         Filter.MinEvents > 0 ? $"with at least {DisplayText.Format(Filter.MinEvents)} queued or parked events" : null,
         Filter.NearlyFull ? "with a nearly full queue" : null,
         Filter.Failing ? "with a failing endpoint" : null,

@@ -108,16 +108,19 @@ public sealed class SubscriptionListSearch(
 
 /// <summary>Filters the subscription list.</summary>
 /// <param name="Phase">A phase as returned by <see cref="ParsePhase"/>, or null for all phases.</param>
-/// <param name="Text">Words that must each occur in the id or host, in any case; null or blank for no text filter.</param>
+/// <param name="Text">
+/// Words that must each occur in the id or host, in any case; null or blank for no text filter. A URL selects its exact host.
+/// </param>
 /// <param name="WithParked">Only subscriptions with parked events.</param>
 /// <param name="MinEvents">Only subscriptions with at least this many events, excluding cancelled subscriptions.</param>
 /// <param name="Failing">Only subscriptions that are failing or suspended.</param>
 /// <param name="Problem">One of <see cref="ProblemQuery.Names"/>, or null for no such filter.</param>
 /// <param name="Rejected">Only subscriptions with unresolved rejections.</param>
 /// <param name="NearlyFull">Only subscriptions whose queue is nearly full, excluding cancelled subscriptions.</param>
+/// <param name="Host">Only subscriptions with exactly this host, or this URL's host; null or blank for any host.</param>
 public sealed record SubscriptionListFilter(
     string? Phase = null, string? Text = null, bool WithParked = false, int MinEvents = 0, bool Failing = false,
-    string? Problem = null, bool Rejected = false, bool NearlyFull = false)
+    string? Problem = null, bool Rejected = false, bool NearlyFull = false, string? Host = null)
 {
     private const int MaxWords = 8;
 
@@ -130,6 +133,21 @@ public sealed record SubscriptionListFilter(
         nameof(Domain.Phase.Waiting),
         nameof(Domain.Phase.Suspended),
     ];
+
+    private string[] Words =>
+    [
+        // Words beyond the limit stay together and match nothing: ignoring them would widen a bulk action.
+        .. (Text ?? "").Split((char[]?)null, MaxWords, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+            .Select(typed => typed.Trim(Punctuation) is { Length: > 0 } trimmed ? trimmed : typed),
+    ];
+
+    /// <summary>The words of <see cref="Text"/> that may occur anywhere in the id or host.</summary>
+    internal IEnumerable<string> Fragments => Words.Where(word => !IsUrl(word));
+
+    /// <summary>The hosts that must match exactly, without the rest of a URL, which can be secret.</summary>
+    internal IEnumerable<string> ExactHosts =>
+        (string.IsNullOrWhiteSpace(Host) ? Words.Where(IsUrl) : Words.Where(IsUrl).Prepend(Host.Trim()))
+            .Select(text => ParseUrl(text)?.Host ?? "(invalid host)");
 
     /// <summary>Whether a subscription stops matching when it is paused.</summary>
     internal bool ExcludesPaused =>
@@ -182,12 +200,15 @@ public sealed record SubscriptionListFilter(
             rows = rows.Where(r => r.IsNearlyFull && r.Row.Phase != nameof(Domain.Phase.Cancelled));
         }
 
-        // Words beyond the limit stay together and match nothing: ignoring them would widen a bulk action.
-        var words = (Text ?? "").Split(
-            (char[]?)null, MaxWords, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        foreach (var typed in words)
+        foreach (var host in ExactHosts)
         {
-            var word = typed.Trim(Punctuation) is { Length: > 0 } trimmed ? trimmed : typed;
+            // An international name is stored as it was entered.
+            string[] spellings = ParseUrl(host) is { } url ? [host, HostName.ToAscii(url) ?? host, HostName.ToUnicode(url)] : [];
+            rows = rows.Where(r => spellings.Contains(r.Row.Host));
+        }
+
+        foreach (var word in Fragments)
+        {
             rows = rows.Where(r =>
                 r.Row.Id.Contains(word, StringComparison.OrdinalIgnoreCase)
                 || r.Row.Host.Contains(word, StringComparison.OrdinalIgnoreCase));
@@ -195,4 +216,9 @@ public sealed record SubscriptionListFilter(
 
         return rows;
     }
+
+    private static bool IsUrl(string word) => word.Contains("://", StringComparison.Ordinal);
+
+    private static Uri? ParseUrl(string text) =>
+        Uri.TryCreate(IsUrl(text) ? text : $"https://{text}", UriKind.Absolute, out var url) && url.Host.Length > 0 ? url : null;
 }

@@ -59,6 +59,27 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         Assert.Equal((2, 1), ((totals with { Problems = await _search.CountProblemsAsync() }).Outages, totals.FailingPastRetries));
     }
 
+    [Theory]
+    [InlineData(true, "old,new")]
+    [InlineData(false, "new,old")]
+    public async Task Sorting_by_outage_starts_with_the_subscriptions_that_are_failing_now(bool isDescending, string first)
+    {
+        var working = new ListedFacts(IsEndpointWorking: true, 0, 0, new(0, null, null), new(null, null));
+        await _table.UpsertAsync(
+        [
+            Row("healthy"),
+            Row("new") with { FailingSince = Now.AddMinutes(-1) },
+            Row("old", "Suspended") with { FailingSince = Now.AddDays(-1), Facts = working with { IsEndpointWorking = false } },
+            Row("paused", "Paused") with { FailingSince = Now.AddDays(-9) },
+            Row("cancelled", "Cancelled") with { FailingSince = Now },
+            Row("recovered") with { FailingSince = Now.AddDays(-8), Facts = working },
+        ]);
+
+        var rows = await _search.SortedAsync(new(), new(SubscriptionListColumn.Failing, isDescending), skip: 0, limit: 2);
+
+        Assert.Equal(first, string.Join(',', rows.Select(r => r.Id)));
+    }
+
     [Fact]
     public async Task An_outage_counts_by_its_duration_in_any_active_phase_until_nothing_is_queued()
     {
@@ -82,6 +103,32 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         var filter = new SubscriptionListFilter(Text: text);
         Assert.Equal(found, string.Join(',', (await _search.PageAsync(filter, null, null, 10)).Select(r => r.Id)));
         Assert.Equal(found.Split(',', StringSplitOptions.RemoveEmptyEntries).Length, await _search.CountAsync(filter));
+    }
+
+    [Theory]
+    [InlineData("render.test", null, "a,b")]
+    [InlineData(" Render.Test:8443 ", null, "a,b")]
+    [InlineData("https://render.test/hooks?token=1", null, "a,b")]
+    [InlineData(null, "<https://render.test/hooks?token=1>", "a,b")]
+    [InlineData(null, "https://render.test/ b", "b")]
+    [InlineData("bücher.test", null, "ascii,unicode")]
+    [InlineData("xn--bcher-kva.test", null, "ascii,unicode")]
+    [InlineData("[::1]", null, "ipv6")]
+    [InlineData("render", null, "")]
+    [InlineData("not a host", null, "")]
+    [InlineData(null, "https://", "")]
+    public async Task A_host_or_a_pasted_URL_matches_only_that_exact_host(string? host, string? text, string found)
+    {
+        await _table.UpsertAsync(
+        [
+            Row("a", host: "render.test"), Row("b", host: "render.test"), Row("c", host: "hooks.surrender.test"),
+            Row("d", host: "eu.render.test"), Row("ascii", host: "xn--bcher-kva.test"), Row("unicode", host: "bücher.test"),
+            Row("ipv6", host: "[::1]"),
+        ]);
+
+        var rows = await _search.PageAsync(new SubscriptionListFilter(Text: text, Host: host), null, null, 10);
+
+        Assert.Equal(found, string.Join(',', rows.Select(r => r.Id)));
     }
 
     [Fact]

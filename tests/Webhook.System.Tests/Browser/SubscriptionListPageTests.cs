@@ -1,0 +1,58 @@
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace Webhook.Tests.Browser;
+
+[Collection(nameof(Browsers))]
+public sealed class SubscriptionListPageTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
+{
+    private ILocator Rows => Window.Page.Locator("tbody tr");
+
+    public override async Task InitializeAsync()
+    {
+        await base.InitializeAsync();
+        await Window.SignInAsync(DashboardCluster.Key);
+    }
+
+    [Fact]
+    public async Task A_host_selects_and_counts_only_its_own_subscriptions()
+    {
+        await Customers.CreateAsync("hosted-1", "https://render.test/a");
+        await Customers.CreateAsync("hosted-2", "https://render.test/b");
+        await Customers.CreateAsync("hosted-3", "https://hooks.surrender.test/c");
+        await Window.GoAsync("/subscriptions?search=render.test");
+        await Window.SaysAsync("3 subscriptions match");
+
+        await Window.Labelled("Exact host or URL").FillAsync("https://render.test/a?token=hidden");
+
+        await Window.SaysAsync("2 subscriptions match");
+        await Expect(Rows).ToHaveCountAsync(2);
+        await Window.AssertAccessibleAsync();
+        await Window.ShootAsync("list-host");
+        await Window.OpenMenuAsync("Bulk actions");
+        await Window.Text("Pause all …").ClickAsync();
+        await Window.SaysAsync("with the host render.test,");
+        await Window.By(AriaRole.Button, "Pause 2 subscriptions").WaitForAsync();
+        Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task The_next_page_starts_at_its_first_row()
+    {
+        // Other tests of this cluster look for their subscriptions on the first page.
+        var ids = Enumerable.Range(100, 100).Select(i => $"zz-paged-{i}");
+        await Task.WhenAll(ids.Select(id => Customers.CreateAsync(id, "https://paged.test/")));
+        await Window.GoAsync("/subscriptions?host=paged.test");
+        await Window.SaysAsync("100 subscriptions match");
+
+        await Window.By(AriaRole.Link, "Next").ClickAsync();
+
+        await Expect(Window.By(AriaRole.Link, "zz-paged-150")).ToBeInViewportAsync();
+        await Window.ShootAsync("list-next", isWhole: false);
+        await Window.By(AriaRole.Link, "Previous").ClickAsync();
+        await Expect(Window.By(AriaRole.Link, "zz-paged-100")).ToBeInViewportAsync();
+        await Window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 800);
+        await Window.AssertNoSidewaysScrollAsync();
+        Window.AssertQuiet();
+    }
+}

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
@@ -14,12 +15,22 @@ namespace Webhook.Cluster.Actors;
 /// Compares a state in memory with the database, which may lack its latest records after a failover to a lagging standby, and
 /// restores the state if <see cref="RepairRules"/> allows it.
 /// </summary>
-public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock) : ILostRecords, IDisposable
+public sealed partial class LostRecords(Database database, KeyRing keys, TimeProvider clock, ILogger<LostRecords> log)
+    : ILostRecords, IDisposable
 {
+    /// <summary>A failed restore is retried indefinitely, and only its latest attempts can have committed.</summary>
+    private const int MaxAttempts = 8;
+
     private readonly LastRecords _lastRecords = new(database);
 
     /// <summary>After a failover, all subscriptions restore at once. This leaves connections for heartbeats and writes.</summary>
     private readonly SemaphoreSlim _slots = new(4);
+
+    /// <summary>
+    /// The times of this node's restores by persistence id, until an actor has recovered one. All nodes restore under the same
+    /// writer name, which <c>database verify</c> relies on, so only the time identifies their records.
+    /// </summary>
+    private readonly ConcurrentDictionary<string, long[]> _restoredAt = new(StringComparer.Ordinal);
 
     public async Task<RepairDecision> RepairAsync(
         string subscriptionId, SubscriptionSnapshot known, Lineage lineage, long? otherOwnerAt = null)
@@ -35,7 +46,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
         try
         {
             var decision = Decide(await database.ReadAsync(connection => ReadAsync(connection, id, sequence)));
-            if (decision.Repair != Repair.Restore)
+            if (!MustWrite(decision))
             {
                 return decision;
             }
@@ -48,11 +59,16 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
             {
                 // Decide again in the transaction: a proxy may have sent the earlier queries to a replica.
                 decision = Decide(await ReadAsync(connection, id, sequence));
-                if (decision.Repair == Repair.Restore)
+                if (MustWrite(decision))
                 {
                     await WriteAsync(connection, id, known.WithoutLostFilteredEvents(decision.LastRecord), decision.LastRecord);
                 }
             });
+            if (MustWrite(decision))
+            {
+                LogRestored(subscriptionId, sequence - decision.LastRecord);
+            }
+
             return decision;
         }
         finally
@@ -60,7 +76,20 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
             _slots.Release();
         }
 
-        RepairDecision Decide(StoredJournal stored) => RepairRules.Decide(sequence, lineage, stored, otherOwnerAt);
+        bool MustWrite(RepairDecision decision) => decision.Repair == Repair.Restore && decision.LastRecord < sequence;
+
+        RepairDecision Decide(StoredJournal stored)
+        {
+            var isOwnRestore = stored.Closest is { Writer: nameof(LostRecords), Created: var created }
+                && _restoredAt.GetValueOrDefault(id, []).Contains(created);
+            var decision = RepairRules.Decide(sequence, lineage, stored with { IsOwnRestore = isOwnRestore }, otherOwnerAt);
+            if (decision.Repair == Repair.None && otherOwnerAt is null)
+            {
+                _restoredAt.TryRemove(id, out _);
+            }
+
+            return decision;
+        }
     }
 
     public void Dispose() => _slots.Dispose();
@@ -82,6 +111,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
     private async Task WriteAsync(DataConnection connection, string persistenceId, SubscriptionSnapshot known, long highest)
     {
         var now = clock.GetUtcNow();
+        _restoredAt.AddOrUpdate(persistenceId, [now.UtcTicks], (_, earlier) => [.. earlier.TakeLast(MaxAttempts), now.UtcTicks]);
         await connection
             .InsertOrReplaceAsync(new SnapshotRecord
             {
@@ -107,6 +137,13 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
                 });
         }
     }
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Subscription {Subscription}: restored the last {Count} records from memory. The database had lost them, probably in a "
+            + "failover to a lagging standby"
+    )]
+    private partial void LogRestored(string subscription, long count);
 
     /// <summary>The snapshot store's table in Akka.Persistence.Sql's <c>default</c> mapping.</summary>
     [Table("snapshot")]

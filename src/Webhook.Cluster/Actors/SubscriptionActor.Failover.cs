@@ -205,7 +205,7 @@ public sealed partial class SubscriptionActor
 
         if (decision.Repair == Repair.Restore)
         {
-            ReportRestored(result.State, decision);
+            ReportRestored();
             RestartThroughShard();
             ReleaseBuffered((request, sender) => _services.Region.ActorRef.Tell(new Rerouted(request), sender));
             Context.Stop(Self);
@@ -341,7 +341,7 @@ public sealed partial class SubscriptionActor
 
         if (decision.Repair == Repair.Restore)
         {
-            ReportRestored(state, decision);
+            ReportRestored();
             Transition(LifecycleTrigger.Passivate);
             _lineage = RestoredLineage();
             RestartThroughShard();
@@ -370,7 +370,7 @@ public sealed partial class SubscriptionActor
             Context.Parent.Tell(new Passivate(StopPassivated.Instance));
         }
 
-        _services.Region.ActorRef.Tell(new GetSubscription(_id), ActorRefs.Nobody);
+        _services.Region.ActorRef.Tell(new GetSubscription(_id) { RefreshList = true }, ActorRefs.Nobody);
     }
 
     private void ReportFailure(DatabaseChecked result)
@@ -379,12 +379,5 @@ public sealed partial class SubscriptionActor
         Log.Warning(result.Failure, "Subscription {0}: failed to check the database for lost records; will retry", _id);
     }
 
-    private void ReportRestored(SubscriptionState state, RepairDecision decision)
-    {
-        JournalHealthCheck.RecordRepair(Context.System, failure: null);
-        Log.Warning(
-            "Subscription {0}: restored the last {1} records from memory. The database had lost them, probably in a failover to "
-                + "a lagging standby",
-            _id, state.LastRecord - decision.LastRecord);
-    }
+    private static void ReportRestored() => JournalHealthCheck.RecordRepair(Context.System, failure: null);
 }

@@ -22,11 +22,15 @@ internal static class RepairRules
     public static RepairDecision Decide(long sequence, Lineage lineage, StoredJournal stored, long? otherOwnerAt)
     {
         var shared = stored.Closest?.Record ?? 0;
-        var isOwnHistory = stored.Closest is not { } closest || lineage.Contains(closest);
+        var isInLineage = stored.Closest is not { } closest || lineage.Contains(closest);
+        // The actor was stopped during its restore, or the commit's reply was lost. It has yet to recover the restored state.
+        var isEarlierRestore = !isInLineage && stored.IsOwnRestore && otherOwnerAt is null;
+        var isOwnHistory = isInLineage || isEarlierRestore;
         var hasState = isOwnHistory && shared == sequence;
         var hasOnlyOwnRecords = isOwnHistory && stored.LastRecord == shared && stored.LastSnapshot <= sequence;
         var repair = otherOwnerAt switch
         {
+            null when isEarlierRestore && hasOnlyOwnRecords => Repair.Restore,
             null when hasState => Repair.None,
             null when hasOnlyOwnRecords => Repair.Restore,
             // An owner that is behind has missed a late write. A resent event makes it write, fail and recover again.
@@ -94,11 +98,15 @@ public enum Repair
 
 /// <summary>The result of comparing a state in memory with the database.</summary>
 /// <param name="Repair">What to do with the state.</param>
-/// <param name="LastRecord">The number of the journal's last record before any repair.</param>
+/// <param name="LastRecord">The number of the journal's last record at the time of the comparison.</param>
 public sealed record RepairDecision(Repair Repair, long LastRecord);
 
 /// <summary>What the database has of a subscription, seen from a state in memory.</summary>
 /// <param name="Closest">The last record whose number is not beyond the state's; null if there is none.</param>
 /// <param name="LastRecord">The number of the journal's last record; 0 if there is none.</param>
 /// <param name="LastSnapshot">The record number of the latest snapshot; 0 if there is none.</param>
-public sealed record StoredJournal(StoredRecord? Closest, long LastRecord, long LastSnapshot);
+public sealed record StoredJournal(StoredRecord? Closest, long LastRecord, long LastSnapshot)
+{
+    /// <summary>Whether this node wrote <see cref="Closest"/> when it restored the subscription.</summary>
+    public bool IsOwnRestore { get; init; }
+}

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using LinqToDB.Data;
+using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Security.Encryption;
@@ -149,7 +150,8 @@ public sealed class DatabaseVerifierTests : IDisposable
         journal.Accept(1);
         journal.Deliver(journal.Accept(1));
         await journal.DeleteRecordsAsync(highest + 1, long.MaxValue);
-        await new LostRecords(_database, new KeyRing(new SecretsOptions(), _folder.Path, _database), new LaterClock(journal.Now - DateTimeOffset.UtcNow))
+        var keys = new KeyRing(new SecretsOptions(), _folder.Path, _database);
+        await new LostRecords(_database, keys, new LaterClock(journal.Now - DateTimeOffset.UtcNow), NullLogger<LostRecords>.Instance)
             .RepairAsync("a", new SubscriptionSnapshot(journal.State, []), Lineage.None.ExistingAt(long.MaxValue));
         journal.Deliver(journal.Accept(1));
         foreach (var days in new[] { 0, 4 })

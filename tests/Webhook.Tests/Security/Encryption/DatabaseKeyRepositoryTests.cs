@@ -1,4 +1,5 @@
 using System.Xml.Linq;
+using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Domain;
@@ -41,7 +42,7 @@ public sealed class DatabaseKeyRepositoryTests
         Assert.Empty(otherNode.ReadAll());
         var created = new SubscriptionCreated(1, new("https://example.com/hook", null, 1, null, null, null), default);
         var lost = new SubscriptionSnapshot(SubscriptionRules.Apply(SubscriptionState.Initial, created), []);
-        using var records = new LostRecords(database, keys, TimeProvider.System);
+        using var records = new LostRecords(database, keys, TimeProvider.System, NullLogger<LostRecords>.Instance);
 
         var decision = await records.RepairAsync("customer-1", lost, Lineage.None);
 

@@ -35,6 +35,5 @@ public abstract record CommandReply
     /// <summary>A reply with the subscription's view, built once the records are durable.</summary>
     /// <param name="Stored">For a <c>PUT</c>, whether the subscription was created; null for other commands.</param>
     /// <param name="Discarded">See <see cref="SubscriptionStored.Discarded"/>.</param>
-    /// <param name="Warning">Names the <see cref="DroppedSettings"/>; null if there are none.</param>
-    public sealed record View(bool? Stored, string? Discarded = null, string? Warning = null) : CommandReply;
+    public sealed record View(bool? Stored, string? Discarded = null) : CommandReply;
 }

@@ -49,33 +49,35 @@ internal static class SubscriptionSetCommand
         var discard = new Option<bool?>("--discard")
         {
             Description =
-                "When reactivating a cancelled subscription with a different URL: true (or no value) deletes its events, false "
-                + "delivers them to the new URL",
+                "When reactivating a cancelled subscription: true (or no value) deletes its events. A different URL requires "
+                + "false, which confirms that the same customer is returning",
+        };
+        var keepCredentials = new Option<bool>("--keep-credentials")
+        {
+            Description = "Send the stored credentials to a new host, instead of entering them again or removing them",
         };
         var isNew = new Option<bool>("--new")
         {
-            Description = "Fail without changes if the subscription already exists",
+            Description = "Fail without changes if the id exists, even as a cancelled subscription",
         };
         var pause = new Option<bool>("--pause")
         {
             Description = "Pause in the same step, so that nothing is delivered until you resume",
         };
         var certificates = new CertificateArguments();
-        var command = new Command("set", "Create or update a subscription; omitted settings are kept unless it is cancelled")
-        {
-            id,
-        };
+        var command = new Command("set", "Create, update or reactivate a subscription; omitted settings are kept") { id };
         Option[] options =
         [
             callback, authorization, maxInFlight, secret, headers, .. texts.Values, tokenUrl, clientId, clientSecret, scope,
-            audience, discard, isNew, pause, .. certificates.Options,
+            audience, discard, keepCredentials, isNew, pause, .. certificates.Options,
         ];
         Array.ForEach(options, command.Add);
 
         command.SetAction(parsed =>
         {
             // Checked here because a command validator's error would hide errors in the id and the options.
-            if (!command.Options.Except([discard, isNew, pause]).Any(option => parsed.GetResult(option) is { Implicit: false }))
+            var settings = command.Options.Except([discard, keepCredentials, isNew, pause]);
+            if (!settings.Any(option => parsed.GetResult(option) is { Implicit: false }))
             {
                 Console.Error.WriteLine($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
                 return Task.FromResult(1);
@@ -109,6 +111,7 @@ internal static class SubscriptionSetCommand
                 ["client_key"] = pem.Key,
                 ["trusted_ca"] = pem.TrustedCa,
                 ["pause"] = parsed.GetValue(pause) ? true : null,
+                ["keep_credentials"] = parsed.GetValue(keepCredentials) ? true : null,
                 ["oauth"] = oauth switch
                 {
                     { token_url: null, client_id: null, client_secret: null, scope: null, audience: null } => null,

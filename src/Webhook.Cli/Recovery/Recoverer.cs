@@ -42,7 +42,7 @@ internal sealed class Recoverer(
 
         _report.Outdated = [.. _decisions.Keys.Where(id => _decisions[id].IsRowOutdated)];
         // The events of a reactivated id are kept. It starts paused, so the operator decides what happens to them.
-        var importer = new Importer(api, throttle, discard: false, Console.Error);
+        var importer = new Importer(api, throttle, discard: false, Console.Error) { IsRecovery = true };
         _report.Plans = input.Export is null ? [] : await importer.PlanAsync(input.Export, id => _decisions[id].Row);
         foreach (var plan in _report.Plans)
         {

@@ -23,6 +23,12 @@ internal sealed record RestoreDecision(
             yield return PauseReason.MissingSecrets(plan.MissingSecrets);
         }
 
+        if (plan.RemovedCredentials.Count > 0)
+        {
+            yield return PauseReason.ForFields(
+                "The export has a new host without credentials, so the old host's were removed", plan.RemovedCredentials);
+        }
+
         if (plan.Skipped.Count > 0)
         {
             yield return PauseReason.ForFields("These settings are no longer valid, so replace them", plan.Skipped);

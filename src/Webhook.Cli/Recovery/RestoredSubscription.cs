@@ -18,7 +18,9 @@ internal sealed record RestoredSubscription(JsonObject Fields, DateTimeOffset? C
 
     public bool Cancelled => (bool)Fields["cancelled"]!;
 
-    public IEnumerable<string> UnreadableSecrets => Secrets.Where(secret => secret.Value is null).Select(secret => secret.Key);
+    /// <summary>Empty for a cancelled subscription, whose secrets cannot be entered again.</summary>
+    public IEnumerable<string> UnreadableSecrets =>
+        Cancelled ? [] : Secrets.Where(secret => secret.Value is null).Select(secret => secret.Key);
 
     private JsonObject Secrets => Fields[ImportSecrets.Field]!.AsObject();
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Cli.Transfer;
@@ -25,24 +26,27 @@ internal sealed class ImportPlan
     private const string OAuthSecretSet = "client_secret_set";
 
     private static readonly string[] Flags =
-        ["paused", "cancelled", .. SettingsTable.All.OfType<SettingField<Secret>>().Select(secret => secret.ExportName)];
+    [
+        "paused", "cancelled", SettingsChange.KeepCredentialsField,
+        .. SettingsTable.All.OfType<SettingField<Secret>>().Select(secret => secret.ExportName),
+    ];
 
     private readonly JsonObject _row;
 
     /// <summary>The subscription from which this plan was made; null if it did not exist.</summary>
     private readonly JsonObject? _original;
 
-    /// <summary>The subscription as the API returns it; empty unless it is active, since creating it keeps no setting.</summary>
-    private readonly JsonObject _active;
+    /// <summary>The subscription as the API returns it, without the credentials to remove; empty if it is new.</summary>
+    private readonly JsonObject _stored;
 
     /// <summary>The row's encrypted secrets that the import restores.</summary>
     private readonly Dictionary<string, JsonNode?> _secrets;
 
     /// <param name="row">A row that passed <see cref="Check"/>.</param>
     /// <param name="current">The subscription as the API returns it; null if it does not exist.</param>
-    /// <param name="hasDiscard">Whether the user has said what happens to a cancelled subscription's events.</param>
+    /// <param name="isSameCustomer">Whether the user has confirmed that a cancelled id's customer is returning.</param>
     /// <param name="undecryptable">The row's encrypted secrets that the node cannot decrypt.</param>
-    public ImportPlan(ImportRow row, JsonObject? current, bool hasDiscard, IReadOnlyList<string> undecryptable)
+    public ImportPlan(ImportRow row, JsonObject? current, bool isSameCustomer, IReadOnlyList<string> undecryptable)
     {
         Line = row.Line;
         Id = IdOf(row)!;
@@ -51,7 +55,8 @@ internal sealed class ImportPlan
         _secrets = ImportSecrets.From(_row).Where(secret => !undecryptable.Contains(secret.Key)).ToDictionary();
         var phase = (string?)current?["phase"];
         var isCancelled = phase == nameof(Phase.Cancelled);
-        _active = current is null || isCancelled ? [] : current;
+        IsActive = current is not null && !isCancelled;
+        _stored = WithoutCredentials(current ?? [], row.Credentials);
         var cancelled = (bool?)_row["cancelled"];
         if (isCancelled && cancelled != false)
         {
@@ -74,15 +79,23 @@ internal sealed class ImportPlan
         }
 
         Settings = ChangedSettings();
-        HasEventsForAnotherUrl = isCancelled
-            && (int)current!["undelivered"]! + (int)current["parked"]! > 0
-            && !JsonNode.DeepEquals(Settings["callback_url"], current["callback_url"]);
-        Error = FindError(hasDiscard);
+        AddOptions(row);
+        RemovedCredentials = current is null ? [] : AddRemovals(current);
+        var storedUrl = (string?)current?["callback_url"];
+        var url = $"{Settings["callback_url"]}";
+        ReactivatesWithAnotherUrl = isCancelled && InvisibleCharacters.Trim(url) != storedUrl;
+        Error = FindError();
+        if (isCancelled && !isSameCustomer && SettingsChangeRules.MayBeAnotherCustomer(Id, storedUrl, url))
+        {
+            Error ??= "This id belongs to a cancelled subscription with a different URL. Give another customer a new id. If the "
+                + "same customer is returning, add --discard false, which delivers their queued events to the new URL.";
+        }
+
         var paused = (bool?)_row["paused"];
         if (cancelled != true)
         {
             MissingSecrets = FindMissingSecrets(undecryptable);
-            if (row.Skipped.Any(value => value.NeedsPause))
+            if (row.Skipped.Any(value => value.NeedsPause) || RemovedCredentials.Count > 0)
             {
                 paused = true;
                 AddWarning("The import pauses the subscription. Correct the setting, then resume it.");
@@ -124,13 +137,16 @@ internal sealed class ImportPlan
     /// <summary>The fields whose values were once valid, and are left out because the node now rejects them.</summary>
     public IReadOnlyList<string> Skipped { get; } = [];
 
-    public bool HasEventsForAnotherUrl { get; }
+    /// <summary>The stored credentials that are removed, because the row has a new host but no values for them.</summary>
+    public IReadOnlyList<string> RemovedCredentials { get; } = [];
+
+    public bool ReactivatesWithAnotherUrl { get; }
 
     public string? Warning { get; private set; }
 
     public string? Error { get; set; }
 
-    private bool IsActive => _active.Count > 0;
+    private bool IsActive { get; }
 
     public static string? IdOf(ImportRow row) =>
         row.Fields["id"] is { } id && id.GetValueKind() is JsonValueKind.String or JsonValueKind.Number ? id.ToString() : null;
@@ -266,7 +282,7 @@ internal sealed class ImportPlan
         if (_row["headers_set"] is JsonArray { Count: > 0 } && _row.ContainsKey("headers") && _row["headers"] is null)
         {
             settings["headers"] = new JsonObject(
-                HeaderNames(_active).Except(HeaderNames(_row), StringComparer.OrdinalIgnoreCase)
+                HeaderNames(_stored).Except(HeaderNames(_row), StringComparer.OrdinalIgnoreCase)
                     .Select(name => KeyValuePair.Create(name, (JsonNode?)null)));
         }
 
@@ -274,17 +290,73 @@ internal sealed class ImportPlan
             .Select(field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
     }
 
+    private void AddOptions(ImportRow row)
+    {
+        if (row.Credentials == StoredCredentials.Keep)
+        {
+            Settings[SettingsChange.KeepCredentialsField] = true;
+        }
+
+        if (row.AllowsDeepMerge)
+        {
+            Settings[SettingsChange.AllowDeepMergeField] = true;
+        }
+    }
+
+    private static JsonObject WithoutCredentials(JsonObject subscription, StoredCredentials choice)
+    {
+        string[] removed = choice switch
+        {
+            StoredCredentials.Remove => ["oauth", Certificate, "authorization_set", "headers_set"],
+            StoredCredentials.RemoveForTokenHost => ["oauth", Certificate],
+            _ => [],
+        };
+        var rest = subscription.DeepClone().AsObject();
+        Array.ForEach(removed, name => rest.Remove(name));
+        return rest;
+    }
+
+    /// <summary>Removes each credential that <see cref="_stored"/> lacks and the row does not set. Returns their names.</summary>
+    private List<string> AddRemovals(JsonObject current)
+    {
+        var removed = new List<string>();
+        Remove("authorization", (bool?)current["authorization_set"] == true && _stored["authorization_set"] is null);
+        Remove("oauth", current["oauth"] is not null && _stored["oauth"] is null);
+        Remove(Certificate, current[Certificate] is not null && _stored[Certificate] is null);
+        var known = HeaderNames(_stored).Concat((Settings["headers"] as JsonObject ?? []).Select(header => header.Key))
+            .Select(name => $"headers.{name}").Concat(_secrets.Keys).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        foreach (var name in HeaderNames(current).Where(name => !known.Contains($"headers.{name}")))
+        {
+            Settings["headers"] ??= new JsonObject();
+            Settings["headers"]![name] = null;
+            removed.Add($"headers.{name}");
+        }
+
+        return removed;
+
+        void Remove(string name, bool isUnwanted)
+        {
+            if (isUnwanted && Settings[name] is null && !_secrets.ContainsKey(name))
+            {
+                Settings[name] = null;
+                removed.Add(name);
+            }
+        }
+    }
+
     private bool IsChange(string name, JsonNode? value) => (SettingsTable.Find(name), value) switch
     {
-        ({ Name: Certificate }, _) => DiffersFromPem(value, _active[name]?["pem"]),
+        // A reactivation needs the URL, even if it is unchanged.
+        ({ Name: "callback_url" }, _) when !IsActive => true,
+        ({ Name: Certificate }, _) => DiffersFromPem(value, _stored[name]?["pem"]),
         ({ Name: TlsSettingsRules.TrustedCaField }, _) =>
-            DiffersFromPem(value, string.Concat((_active[name] as JsonArray ?? []).Select(ca => ca!["pem"]))),
-        (SettingField<HeaderCollection>, null) => HeaderNames(_active).Any(),
+            DiffersFromPem(value, string.Concat((_stored[name] as JsonArray ?? []).Select(ca => ca!["pem"]))),
+        (SettingField<HeaderCollection>, null) => HeaderNames(_stored).Any(),
         (SettingField<HeaderCollection>, JsonObject headers) => headers.Count > 0,
         (SettingField<OAuthChange>, JsonObject oauth) =>
-            oauth.Any(field => !JsonNode.DeepEquals(field.Value, _active[name]?[field.Key])),
-        ({ IsSecret: false }, _) => !JsonNode.DeepEquals(value, _active[name]),
-        ({ Name: not ClientKey } secret, null) => HasSecret(_active, secret),
+            oauth.Any(field => !JsonNode.DeepEquals(field.Value, _stored[name]?[field.Key])),
+        ({ IsSecret: false }, _) => !JsonNode.DeepEquals(value, _stored[name]),
+        ({ Name: not ClientKey } secret, null) => HasSecret(_stored, secret),
         _ => true,
     };
 
@@ -301,10 +373,10 @@ internal sealed class ImportPlan
     private List<string> FindMissingSecrets(IReadOnlyList<string> undecryptable)
     {
         var missing = SettingsTable.StandaloneSecrets
-            .Where(secret => HasSecret(_row, secret) && _row[secret.Name] is null && !HasSecret(_active, secret))
+            .Where(secret => HasSecret(_row, secret) && _row[secret.Name] is null && !HasSecret(_stored, secret))
             .Select(secret => secret.Name)
             .ToList();
-        var knownHeaders = HeaderNames(_active).Concat((_row["headers"] as JsonObject ?? []).Select(header => header.Key));
+        var knownHeaders = HeaderNames(_stored).Concat((_row["headers"] as JsonObject ?? []).Select(header => header.Key));
         missing.AddRange(HeaderNames(_row).Except(knownHeaders, StringComparer.OrdinalIgnoreCase).Select(n => $"headers.{n}"));
         if (KeepsSecretOfAnotherClient())
         {
@@ -330,21 +402,21 @@ internal sealed class ImportPlan
 
     /// <summary>Whether the row changes the OAuth client but not the stored secret, which is then probably wrong.</summary>
     private bool KeepsSecretOfAnotherClient() =>
-        Settings["oauth"] is JsonObject oauth && _active["oauth"] is JsonObject stored && oauth["client_secret"] is null
+        Settings["oauth"] is JsonObject oauth && _stored["oauth"] is JsonObject stored && oauth["client_secret"] is null
         && oauth.Any(field => field.Key is "token_url" or "client_id" && !JsonNode.DeepEquals(field.Value, stored[field.Key]));
 
     private bool LacksOAuthSecret() =>
-        _active["oauth"] is null && _row["oauth"]!["client_secret"] is null && !_secrets.ContainsKey(ClientSecret);
+        _stored["oauth"] is null && _row["oauth"]!["client_secret"] is null && !_secrets.ContainsKey(ClientSecret);
 
     /// <summary>Finds what the node would reject because of the subscription's state.</summary>
-    private string? FindError(bool hasDiscard)
+    private string? FindError()
     {
         if (!IsActive && Settings["callback_url"] is null)
         {
             return "callback_url: The URL is missing. Creating or reactivating a subscription needs one.";
         }
 
-        if (Settings["oauth"] is JsonObject oauth && _active["oauth"] is null
+        if (Settings["oauth"] is JsonObject oauth && _stored["oauth"] is null
             && Array.Find(["token_url", "client_id", "client_secret"], name => oauth[name] is null) is { } missing
             && !_secrets.ContainsKey($"oauth.{missing}"))
         {
@@ -352,16 +424,13 @@ internal sealed class ImportPlan
         }
 
         var headers = (Settings["headers"] as JsonObject ?? []).ToLookup(header => header.Value is null, header => header.Key);
-        if (HeaderNames(_active).Except(headers[true], StringComparer.OrdinalIgnoreCase)
+        if (HeaderNames(_stored).Except(headers[true], StringComparer.OrdinalIgnoreCase)
             .Union(headers[false], StringComparer.OrdinalIgnoreCase).Count() > SettingsRules.MaxHeaders)
         {
             return $"headers: A subscription can have {SettingsRules.MaxHeaders} custom headers.";
         }
 
-        return HasEventsForAnotherUrl && !hasDiscard
-            ? "The cancelled subscription still has events that were meant for a different URL. Add --discard true to delete "
-                + "them, or --discard false to deliver them to the new URL."
-            : null;
+        return null;
     }
 
     private static bool HasSecret(JsonObject subscription, SettingField secret) => (bool?)subscription[secret.ExportName] == true;

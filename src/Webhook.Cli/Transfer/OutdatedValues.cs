@@ -32,7 +32,7 @@ internal static class OutdatedValues
         }
 
         // An expression with a syntax error was never valid.
-        if (problem.Code == CommandRejected.SyntaxError || !MayHaveBeenValid(fields, field))
+        if (problem.Code == CommandRejected.SyntaxError || !MayHaveBeenValid(fields, field, row.IsExported))
         {
             return null;
         }
@@ -53,7 +53,7 @@ internal static class OutdatedValues
         };
     }
 
-    private static bool MayHaveBeenValid(JsonObject row, string field)
+    private static bool MayHaveBeenValid(JsonObject row, string field, bool isExported)
     {
         var path = field.Split('.', 2);
         var value = path.Length == 1 ? row[field] : (row[path[0]] as JsonObject)?[path[1]];
@@ -63,8 +63,6 @@ internal static class OutdatedValues
         }
 
         var text = value.GetValue<string>();
-        // Only an export has this flag.
-        var isExported = row.ContainsKey("secret_set");
         return field switch
         {
             TlsSettingsRules.CertificateField or TlsSettingsRules.TrustedCaField =>

@@ -32,17 +32,38 @@ public sealed class ContactTable(Database database)
 
     private const string NumberType = "bigint DEFAULT 0 NOT NULL";
 
-    /// <summary>Returns the verification status of the current contact address.</summary>
+    /// <summary>
+    /// Returns the verification status of the current contact address. A status from before a reactivation still applies, and is
+    /// stored again for the current generation.
+    /// </summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<ContactStatus> GetStatusAsync(SubscriptionView view, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
         var contact = CustomerLinks.HashContact(view);
         var row = await ReadAsync(view.Id, cancellationToken);
-        return contact is null || row is null ? ContactStatus.None
-            : row.Confirmed == contact ? ContactStatus.Confirmed
-            : row.Declined == contact ? ContactStatus.Declined
-            : ContactStatus.None;
+        if (contact is null || row is null or { Confirmed: "", Declined: "" })
+        {
+            return ContactStatus.None;
+        }
+
+        for (var generation = view.Generation; generation > 0; generation--)
+        {
+            var hash = CustomerLinks.HashContact(view with { Generation = generation });
+            if (row.Confirmed != hash && row.Declined != hash)
+            {
+                continue;
+            }
+
+            if (hash != contact)
+            {
+                await TryRehashAsync(row, contact, cancellationToken);
+            }
+
+            return row.Confirmed == hash ? ContactStatus.Confirmed : ContactStatus.Declined;
+        }
+
+        return ContactStatus.None;
     }
 
     /// <summary>Records that <paramref name="contact"/> was verified, or that its owner opted out.</summary>
@@ -133,6 +154,24 @@ public sealed class ContactTable(Database database)
                 .Set(r => r.VerificationSentAt, next.SentAt.UtcTicks)
                 .Set(r => r.VerificationCount, next.Count),
             cancellationToken);
+    }
+
+    /// <summary>Replaces the hash in a row's status, unless that status has changed since the row was read.</summary>
+    private async Task TryRehashAsync(ContactRecord read, string contact, CancellationToken cancellationToken)
+    {
+        var (confirmed, declined) = read.Confirmed.Length > 0 ? (contact, "") : ("", contact);
+        try
+        {
+            await TryUpdateAsync(
+                read.Id,
+                row => row.Where(r => r.Confirmed == read.Confirmed && r.Declined == read.Declined)
+                    .Set(r => r.Confirmed, confirmed).Set(r => r.Declined, declined),
+                cancellationToken);
+        }
+        catch (Exception e) when (Database.IsFault(e))
+        {
+            // The database may be read-only. The next read tries again.
+        }
     }
 
     /// <summary>Creates the subscription's row if it is missing, and returns whether the conditional update matched.</summary>

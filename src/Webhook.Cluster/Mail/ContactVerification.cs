@@ -3,6 +3,7 @@ using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Mail;
 
@@ -20,6 +21,20 @@ internal sealed partial class ContactVerification(
         if (options.IsOn && await contacts.ResetIfChangedAsync(view, cancellationToken))
         {
             await outages.SaveAsync(view.Id, null, cancellationToken);
+        }
+    }
+
+    // compat: 0.20
+    /// <summary>Stores the contact's status for a reactivated subscription's new generation, where older nodes look.</summary>
+    public async Task CarryOverAsync(SubscriptionView reactivated)
+    {
+        try
+        {
+            await contacts.GetStatusAsync(reactivated, default);
+        }
+        catch (Exception e) when (Database.IsFault(e))
+        {
+            // The next read of the status does the same.
         }
     }
 
@@ -113,7 +128,8 @@ internal sealed partial class ContactVerification(
             return Conflict($"The address does not match the subscription's contact address, {view.ContactEmail}.");
         }
 
-        if (!await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, force, default))
+        if ((!force && await contacts.GetStatusAsync(view, default) == ContactStatus.Declined)
+            || !await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, force, default))
         {
             return Conflict(
                 $"The owner of {view.ContactEmail} reported that this webhook is not theirs. Correct the address, or use the "

@@ -25,7 +25,8 @@ internal static class ProblemType
         [Prefix + "outbox-not-found"] = "404: no outbox with this id has a checkpoint",
         [Prefix + "method-not-allowed"] = "405: the route does not support this method; see the `Allow` header",
         [Prefix + "too-slow"] = "408: the node timed out waiting for the request",
-        [Prefix + "events-held"] = "409: the cancelled subscription still has events; set `discard` to true or false",
+        [Prefix + "events-held"] = "409: the id was cancelled with another URL; use a new id, or `discard=false` if it is the "
+            + "same customer",
         [Prefix + "subscription-cancelled"] = "409: the subscription is cancelled",
         [Prefix + "event-conflict"] = "409: a different event already has this id",
         [Prefix + "conflict"] = "409: the current state does not allow this request; see `detail`",

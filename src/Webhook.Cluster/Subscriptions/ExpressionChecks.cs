@@ -12,9 +12,41 @@ internal static class ExpressionChecks
         "Write a condition, such as score_percent >= `80`. Before passing an optional field to a function, give it a default, as "
         + "in starts_with(user.ext_uid || '', 'A').";
 
+    private const string MergeProblem =
+        "merge() is ambiguous here: it merges nested objects and ignores null, whereas standard JMESPath replaces them. To "
+        + "replace an object or leave fields out, list the fields to send, as in {user: {id: user.id}, lesson: lesson}. To add "
+        + "to an object, nest merge(), as in merge(@, {user: merge(user, {role: 'learner'})}).";
+
     /// <summary>Returns the first error. An expression that is too long is left to <see cref="SettingsRules"/>.</summary>
     public static CommandRejected? Check(long budget, SettingsChange change) =>
         CheckTransformation(budget, change.Transformation.Value) ?? CheckFilter(change.Filter.Value);
+
+    /// <summary>
+    /// Rejects an expression whose result for the sample differs from standard JMESPath's, unless <paramref name="stored"/>
+    /// already has that expression. Run <see cref="Check"/> first.
+    /// </summary>
+    public static CommandRejected? CheckMerge(long budget, SettingsChange change, SubscriptionView? stored)
+    {
+        if (change.AllowDeepMerge)
+        {
+            return null;
+        }
+
+        var transformation = change.Transformation.Value;
+        return CheckField("transformation", transformation, stored?.Transformation, SettingsRules.CheckTransformation)
+            ?? CheckField("filter", change.Filter.Value, stored?.Filter, SettingsRules.CheckFilter);
+
+        CommandRejected? CheckField(string field, string? given, string? current, Func<string?, CommandRejected?> checkLength)
+        {
+            if (given is null || given == current || checkLength(given) is not null
+                || !MergeComparison.Differs(budget, given, SampleLesson.Payload))
+            {
+                return null;
+            }
+
+            return new CommandRejected(CommandError.Invalid, field, MergeProblem) { Code = CommandRejected.DeepMerge };
+        }
+    }
 
     public static string?[] GetWarnings(long budget, SettingsChange change) =>
         [GetTransformationWarning(budget, change.Transformation.Value), GetFilterWarning(change.Filter.Value)];

@@ -97,7 +97,7 @@ public static class PayloadTransformer
     public static bool ActsAsFilter(string expression) =>
         TransformationExpression.TryParse(expression) is { Root.IsConditional: true };
 
-    private static bool NeedsWholeBudget(TransformationException failure, long budget) =>
+    internal static bool NeedsWholeBudget(TransformationException failure, long budget) =>
         failure.IsOverBudget && budget < WorkMeter.TransformationBudget;
 
     private static ReadOnlyMemory<byte> ToBody(JToken result)

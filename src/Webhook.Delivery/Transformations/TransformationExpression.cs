@@ -45,12 +45,13 @@ internal sealed class TransformationExpression(
     /// </summary>
     /// <exception cref="TransformationException">The evaluation failed.</exception>
     public T Evaluate<T>(
-        ReadOnlyMemory<byte> payload, string subscriptionId, string? eventId, bool isTest, long budget, Func<JToken, T> read)
+        ReadOnlyMemory<byte> payload, string subscriptionId, string? eventId, bool isTest, long budget, Func<JToken, T> read,
+        bool standardMerge = false)
     {
         if (!_gate.TryEnter())
         {
             // The other evaluation may be costly, so parse a copy instead of blocking this thread.
-            return ExpressionBuilder.Build(source).Evaluate(payload, subscriptionId, eventId, isTest, budget, read);
+            return ExpressionBuilder.Build(source).Evaluate(payload, subscriptionId, eventId, isTest, budget, read, standardMerge);
         }
 
         try
@@ -58,6 +59,7 @@ internal sealed class TransformationExpression(
             using var document = JsonDocument.Parse(payload);
             meter.Restart(budget);
             current.Set(subscriptionId, eventId ?? "test-1", isTest || eventId is null);
+            current.UsesStandardMerge = standardMerge;
             return read(expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken());
         }
         catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))

@@ -16,6 +16,9 @@ internal sealed class TransformedEvent
 
     public bool IsTest { get; private set; }
 
+    /// <summary>Whether <c>merge()</c> follows the specification in this evaluation, which only serves as a comparison.</summary>
+    public bool UsesStandardMerge { get; set; }
+
     /// <summary>Computed once, because a hash costs more than a call is charged.</summary>
     public string Uuid => _uuid ??= EventUuid.Create(_subscriptionId, Id).ToString();
 
@@ -56,7 +59,7 @@ internal sealed class TransformationFunctions(WorkMeter meter, TransformedEvent 
 
         new Abs(),
         new GroupBy(),
-        new Merge(),
+        new Merge(current),
         new Ordered("sort", byExpression: false, static items => new JArray(items)),
         new Ordered("sort_by", byExpression: true, static items => new JArray(items)),
         new Ordered("min", byExpression: false, First),
@@ -124,7 +127,7 @@ internal sealed class TransformationFunctions(WorkMeter meter, TransformedEvent 
     /// <c>merge()</c>, in which a later array replaces an earlier one; the library appends it. Unlike in the specification,
     /// nested objects are merged and null replaces nothing, because stored expressions rely on that.
     /// </summary>
-    private sealed class Merge : MergeFunction
+    private sealed class Merge(TransformedEvent current) : MergeFunction
     {
         private static readonly JsonMergeSettings Settings = new() { MergeArrayHandling = MergeArrayHandling.Replace };
 
@@ -133,7 +136,16 @@ internal sealed class TransformationFunctions(WorkMeter meter, TransformedEvent 
             var merged = new JObject();
             foreach (var argument in args)
             {
-                merged.Merge(argument.Token, Settings);
+                if (!current.UsesStandardMerge)
+                {
+                    merged.Merge(argument.Token, Settings);
+                    continue;
+                }
+
+                foreach (var property in argument.Token.Children<JProperty>())
+                {
+                    merged[property.Name] = property.Value.DeepClone();
+                }
             }
 
             return merged;

@@ -60,6 +60,9 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     /// <summary>The <see cref="Code"/> of a filter or transformation that cannot be parsed.</summary>
     internal const string SyntaxError = "syntax-error";
 
+    /// <summary>The <see cref="Code"/> of an expression whose result depends on the deep <c>merge()</c>.</summary>
+    internal const string DeepMerge = "deep-merge";
+
     /// <summary>
     /// The <see cref="Field"/> of a rejection that concerns an event instead of its subscription. An actor sends such a
     /// <see cref="CommandError.NotFound"/> only after a commit: see <see cref="CommandReply.ConfirmsStoredState"/>.

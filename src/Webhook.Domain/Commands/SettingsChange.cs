@@ -13,6 +13,9 @@ public sealed record SettingsChange(
     Optional<int?> MaxInFlight,
     Optional<Secret> SigningSecret)
 {
+    internal const string KeepCredentialsField = "keep_credentials";
+    internal const string AllowDeepMergeField = "allow_deep_merge";
+
     public static readonly SettingsChange None = new(default, default, default, default);
 
     /// <summary>
@@ -56,6 +59,14 @@ public sealed record SettingsChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Pause { get; init; }
 
+    /// <summary>An operator's decision to send the stored credentials to a new host. See <see cref="HostChangeRules"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KeepCredentials { get; init; }
+
+    /// <summary>Whether the expressions were stored before, so that they may rely on the deep <c>merge()</c>.</summary>
+    [JsonIgnore]
+    public bool AllowDeepMerge { get; init; }
+
     /// <summary>
     /// The secret that keeps signing for a while if <see cref="SigningSecret"/> is new; null for the secret that it replaces.
     /// Restores a rotation that was in progress during an export.
@@ -74,6 +85,8 @@ public sealed record SettingsChange(
         SettingsTable.All.Where(setting => setting.IsGivenIn(this)).Select(setting => setting.Name)
             .Append(EncryptedSecrets is null ? null : "encrypted_secrets")
             .Append(Pause ? "pause" : null)
+            .Append(KeepCredentials ? KeepCredentialsField : null)
+            .Append(AllowDeepMerge ? AllowDeepMergeField : null)
             .OfType<string>());
 
     /// <summary>The names of the settings in this change, including those in <see cref="EncryptedSecrets"/>.</summary>

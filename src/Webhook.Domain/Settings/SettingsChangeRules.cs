@@ -7,6 +7,14 @@ namespace Webhook.Domain;
 /// <summary>Rules for creating a subscription and changing its settings.</summary>
 internal static class SettingsChangeRules
 {
+    private static readonly CommandRejected IdTaken = new(
+        CommandError.Conflict, "discard",
+        "This id belongs to a cancelled subscription with a different URL. Give another customer a new id. If the same customer "
+            + "is returning, pass discard=false (--discard false), which delivers their queued events to the new URL.");
+
+    private static readonly CommandRejected InvitationForExistingId =
+        new(CommandError.Exists, null, "An invitation cannot be used for an id that has ever existed.");
+
     private static readonly SubscriptionSettings Blank = new("", null, 1, null, null, null);
 
     public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, PutSubscription command, DateTimeOffset now)
@@ -18,24 +26,56 @@ internal static class SettingsChangeRules
             : decision;
     }
 
+    /// <summary>Rejects a command that would give an existing id or its credentials to someone else.</summary>
+    public static CommandRejected? CheckExisting(SubscriptionView current, PutSubscription command)
+    {
+        if (command is AcceptInvitation)
+        {
+            return InvitationForExistingId;
+        }
+
+        var isCancelled = current.Phase == Phase.Cancelled;
+        if (CheckGeneration(command, current.Generation, isCancelled) is { } outdated)
+        {
+            return outdated;
+        }
+
+        if (command is CreateSubscription)
+        {
+            return new CommandRejected(
+                CommandError.Exists, "If-None-Match",
+                isCancelled
+                    ? "This id belongs to a cancelled subscription, which was not changed. Give another customer a new id, or "
+                        + "omit If-None-Match (--new) to reactivate it."
+                    : "The subscription already exists and was not changed. Choose another id, or omit If-None-Match to update "
+                        + "it.");
+        }
+
+        var url = command.Change.CallbackUrl.Or(current.CallbackUrl);
+        if (isCancelled && MayBeAnotherCustomer(current.Id, current.CallbackUrl, url) && command.Discard != false)
+        {
+            return IdTaken;
+        }
+
+        return HostChangeRules.Check(current, command.Change, offersToKeep: !command.ByCustomer);
+    }
+
+    /// <summary>Whether reactivating with this URL needs the confirmation that the same customer is returning.</summary>
+    public static bool MayBeAnotherCustomer(string id, string? storedUrl, string? url) =>
+        id != Ids.Operations && InvisibleCharacters.Trim(url ?? "") != storedUrl;
+
     private static Decision DecideSettings(
         DeliveryPolicy policy, SubscriptionState state, PutSubscription command, DateTimeOffset now)
     {
         // Any journal record proves that the id has existed, even if a failover lost the creation record.
         if (command is AcceptInvitation && state.LastRecord > 0)
         {
-            return Decision.Rejected(CommandError.Exists, null, "An invitation cannot be used for an id that has ever existed.");
+            return new Decision([], new CommandReply.Direct(InvitationForExistingId));
         }
 
-        if (command.Generation is { } generation && CheckGeneration(state, generation) is { } outdated)
+        if (CheckGeneration(command, state.Generation, state.IsCancelled) is { } outdated)
         {
-            return outdated;
-        }
-
-        if (command.ByCustomer && state.IsActive
-            && HostChangeRules.Check(View(policy, state, command, now), command.Change) is { } hostChange)
-        {
-            return new Decision([], new CommandReply.Direct(hostChange));
+            return new Decision([], new CommandReply.Direct(outdated));
         }
 
         // compat: 0.7
@@ -46,7 +86,12 @@ internal static class SettingsChangeRules
             return new Decision([], new CommandReply.Direct(error));
         }
 
-        var old = state.IsActive ? state.Settings! : Blank;
+        if (state.Settings is not null && CheckExisting(View(policy, state, command, now), command) is { } conflict)
+        {
+            return new Decision([], new CommandReply.Direct(conflict));
+        }
+
+        var old = state.Settings ?? Blank;
         var settings = Merge(old, command.Change, now);
         if (settings.Headers?.Count > SettingsRules.MaxHeaders)
         {
@@ -69,27 +114,26 @@ internal static class SettingsChangeRules
             return Create(policy, state, command, settings, now);
         }
 
-        if (command is CreateSubscription)
-        {
-            return Decision.Rejected(
-                CommandError.Exists, "If-None-Match",
-                "The subscription already exists and was not changed. Choose another id, or omit If-None-Match to update it.");
-        }
-
         return new Decision(
             settings == old ? [] : [new SettingsChanged(settings, now, old.DiffersForEndpoint(settings))],
             new CommandReply.View(Stored: false));
     }
 
-    private static Decision? CheckGeneration(SubscriptionState state, int generation)
+    /// <summary>Rejects a change from a form that was opened before a cancellation.</summary>
+    private static CommandRejected? CheckGeneration(PutSubscription command, int generation, bool isCancelled)
     {
-        if (state.Generation != generation)
+        if (command.Generation is null)
         {
-            return Decision.Rejected(
+            return null;
+        }
+
+        if (command.Generation != generation)
+        {
+            return new CommandRejected(
                 CommandError.Conflict, null, "The subscription was cancelled and created again, so the change was not saved.");
         }
 
-        return state.IsCancelled ? new Decision([], new CommandReply.Direct(CommandRejected.Cancelled)) : null;
+        return isCancelled && command.Discard is null ? CommandRejected.Cancelled : null;
     }
 
     private static SubscriptionView View(
@@ -101,28 +145,15 @@ internal static class SettingsChangeRules
         DateTimeOffset now)
     {
         var isKept = state.IsCancelled && !state.HasExpired(policy.Retention, now);
-        var isOtherUrl = settings.CallbackUrl != state.Settings?.CallbackUrl;
-        if (isKept && isOtherUrl && state.Held.Count > 0 && command.Discard is null)
-        {
-            return Decision.Rejected(
-                CommandError.Conflict, "discard",
-                $"The cancelled subscription still has {state.Held.Queued.Count} queued and {state.Held.Parked.Count} parked "
-                + "events that were meant for a different URL. Use discard=false to deliver them to the new URL, or discard=true "
-                + "to delete them.");
-        }
-
-        // A different URL may have a different owner, who must not get the old events unless the request says so.
         SubscriptionEvent created =
-            isKept && !(command.Discard ?? isOtherUrl)
+            isKept && command.Discard != true
                 ? new SubscriptionRecreated(settings, now)
                 : new SubscriptionCreated(state.Generation + 1, settings, now)
                 {
                     ForOperators = command.SubscriptionId == Ids.Operations ? true : null,
                 };
         var discarded = created is SubscriptionCreated ? DiscardedEvents.DescribeAll(state.Held) : null;
-        var cancelled = state.Settings is null ? null : View(policy, state, command, now);
-        var warning = DroppedSettings.WarningFor(cancelled, command.Change);
-        return new Decision([created], new CommandReply.View(Stored: true, discarded, warning));
+        return new Decision([created], new CommandReply.View(Stored: true, discarded));
     }
 
     private static SubscriptionSettings Merge(SubscriptionSettings old, SettingsChange change, DateTimeOffset now)

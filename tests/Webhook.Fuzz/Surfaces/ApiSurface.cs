@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text.Json;
+using Webhook.Domain;
 using Webhook.Fuzz.Api;
 
 namespace Webhook.Fuzz.Surfaces;
@@ -45,8 +47,13 @@ internal sealed class ApiSurface : Surface
 
     private async Task BeginAnewAsync()
     {
+        // A reactivation keeps the settings, and discards events only if the URL stays the same.
+        var blank = SettingsTable.All.ToDictionary(setting => setting.Name, _ => (string?)null);
+        blank["callback_url"] = "https://example.invalid/400";
+        var body = $"Content-Type: application/json\n\n{JsonSerializer.Serialize(blank)}";
+        await CallAsync($"PUT {Subscription}?discard=false\n{body}");
         await CallAsync($"DELETE {Subscription}\n\n");
-        await CallAsync($"PUT {Subscription}?discard=true\nContent-Type: application/json\n\n{{\"callback_url\":\"https://example.invalid/400\"}}");
+        await CallAsync($"PUT {Subscription}?discard=true\n{body}");
         _isUsed = false;
     }
 

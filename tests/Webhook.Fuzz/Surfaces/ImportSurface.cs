@@ -35,7 +35,7 @@ internal sealed class ImportSurface : Surface
         Promise(file.Errors.All(error => error.Line > 0 && error.Text.Length > 0), "Each error has a line number and a text.");
         foreach (var row in file.Rows.Where(row => !ImportPlan.Check(row).Any()))
         {
-            var plan = new ImportPlan(row, current: null, hasDiscard: false, undecryptable: []);
+            var plan = new ImportPlan(row, current: null, isSameCustomer: false, undecryptable: []);
             Promise(plan.Settings.ToJsonString().Length > 0, "A row's settings can be sent to a node.");
         }
     }

@@ -40,7 +40,7 @@ public class GenerationTests
         var stored = Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, maxInFlight: 2));
         Assert.True(stored.Created);
         Assert.Equal(
-            (2, 2, 1, 2, false),
+            (2, 2, 1, 2, true),
             (stored.View.Generation, stored.View.Undelivered, stored.View.Parked, stored.View.Delivered,
                 stored.View.AuthorizationSet));
         Assert.Equal(["a", "b"], subscription.OpenIds);
@@ -66,32 +66,42 @@ public class GenerationTests
     }
 
     [Theory]
-    [InlineData(false, 1)]
-    [InlineData(true, 0)]
-    public void Recreating_with_a_different_URL_requires_the_discard_option(bool discard, int undelivered)
+    [InlineData(0, 0, 0)]
+    [InlineData(1, 0, 1)]
+    [InlineData(1, 365, 0)]
+    public void A_cancelled_id_gets_another_URL_only_if_the_same_customer_is_returning(int queued, int days, int kept)
     {
         const string other = "https://example.org/hook";
         var subscription = TestSubscription.Active();
-        subscription.Accept("a");
+        subscription.AcceptAll([.. Enumerable.Repeat("a", queued)]);
         subscription.Cancel();
-        var rejected = Assert.IsType<CommandRejected>(subscription.Put(url: other));
-        Assert.Equal((CommandError.Conflict, "discard"), (rejected.Reason, rejected.Field));
-        Assert.Contains("discard=false", rejected.Detail, StringComparison.Ordinal);
-        Assert.Contains("discard=true", rejected.Detail, StringComparison.Ordinal);
-        Assert.Equal(Phase.Cancelled, subscription.Phase);
-        Assert.Equal(undelivered, Assert.IsType<SubscriptionStored>(subscription.Put(url: other, discard: discard)).View.Undelivered);
+        subscription.Pass(TimeSpan.FromDays(days));
+
+        foreach (var discard in new bool?[] { null, true })
+        {
+            var rejected = Assert.IsType<CommandRejected>(subscription.Put(url: other, discard: discard));
+            Assert.Equal((CommandError.Conflict, "discard"), (rejected.Reason, rejected.Field));
+            Assert.Contains("new id", rejected.Detail, StringComparison.Ordinal);
+            Assert.Equal(Phase.Cancelled, subscription.Phase);
+        }
+
+        Assert.Equal(kept, Assert.IsType<SubscriptionStored>(subscription.Put(url: other, discard: false)).View.Undelivered);
     }
 
-    [Fact]
-    public void Recreating_an_empty_subscription_with_a_different_URL_needs_no_discard_option()
+    [Theory]
+    [InlineData(0)]
+    [InlineData(365)]
+    public void Reactivating_keeps_the_settings(int days)
     {
-        var subscription = TestSubscription.Active();
-        subscription.Accept("a");
-        subscription.Finish("a", End.Ok);
+        var subscription = TestSubscription.Active(maxInFlight: 4);
+        subscription.Put(authorization: "Bearer old");
+        var settings = subscription.Durable.Settings;
         subscription.Cancel();
-        var view = Assert.IsType<SubscriptionStored>(subscription.Put(url: "https://example.org/hook")).View;
-        Assert.Equal((2, 0), (view.Generation, view.Delivered));
-        Assert.IsType<Accepted>(subscription.Accept("a"));
+        subscription.Pass(TimeSpan.FromDays(days));
+
+        Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url));
+
+        Assert.Equal(settings, subscription.Durable.Settings);
     }
 
     [Fact]
@@ -145,7 +155,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Recreating_with_discard_resets_everything()
+    public void Recreating_with_discard_resets_everything_but_the_settings()
     {
         var subscription = TestSubscription.Active(maxInFlight: 4);
         subscription.Put(authorization: "Bearer old");
@@ -155,9 +165,8 @@ public class GenerationTests
         subscription.Endpoint = _ => null;
         var view = Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, discard: true)).View;
         Assert.Equal(
-            new SubscriptionView(TestSubscription.Id, 2, TestSubscription.Url, false, false, 1, Phase.Idle, 0, 0, 0, null, null, "node:4053"),
-            view with { Warning = null });
-        Assert.Contains("authorization, max_in_flight", view.Warning, StringComparison.Ordinal);
+            new SubscriptionView(TestSubscription.Id, 2, TestSubscription.Url, true, false, 4, Phase.Idle, 0, 0, 0, null, null, "node:4053"),
+            view);
         Assert.Empty(subscription.Durable.Attempts);
         Assert.Empty(subscription.Durable.ConsecutiveRefusals);
         Assert.IsType<Accepted>(subscription.Accept("a", "another payload"));

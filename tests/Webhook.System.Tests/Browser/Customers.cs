@@ -75,7 +75,10 @@ internal sealed class Customers(INode node)
     public async Task RecreateAsync(string id, string url)
     {
         using var gone = await node.Api.DeleteAsync(new Uri($"/v1/subscriptions/{id}", UriKind.Relative));
-        using var created = await node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}?discard=true", new { callback_url = url });
+        var path = $"/v1/subscriptions/{id}";
+        var stored = (await gone.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("callback_url").GetString();
+        using var emptied = await node.Api.PutAsJsonAsync($"{path}?discard=true", new { callback_url = stored });
+        using var created = await node.Api.PutAsJsonAsync(path, new { callback_url = url });
         created.EnsureSuccessStatusCode();
     }
 }

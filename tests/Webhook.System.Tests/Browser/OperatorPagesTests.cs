@@ -106,14 +106,10 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
         await Window.Page.SetViewportSizeAsync(640, 360);
         var reactivate = Window.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Reactivate" });
-        var clicked = (await reactivate.BoundingBoxAsync())!;
         await reactivate.ClickAsync();
-        var deliver = (await Window.By(AriaRole.Button, "Deliver to new URL").BoundingBoxAsync())!;
+        await Window.SaysAsync("Is the same customer returning?");
         await Window.ShootAsync("reactivate-question", isWhole: false);
-        Assert.True(deliver.X + deliver.Width < clicked.X, "a second click on Reactivate cannot answer the question");
-        await Window.By(AriaRole.Button, "Delete events").ClickAsync();
-        await Window.By(AriaRole.Button, "Keep events").ClickAsync();
-        await Window.LeaveDialogAsync("Deliver to new URL");
+        await Window.LeaveDialogAsync("Reactivate for the same customer");
         await Customers.UntilAsync("made-1", v => v.GetProperty("delivered").GetInt64() == 1, "what it held is delivered");
         Window.AssertQuiet();
 
@@ -125,22 +121,49 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task Reactivating_names_the_dropped_settings_and_starts_paused()
+    public async Task A_cancelled_id_is_not_created_again_and_its_credentials_move_only_if_the_operator_keeps_them()
     {
         const string Path = "/v1/subscriptions/protected-1";
+        const string Keep = "Keep the credentials, and send them to the new host";
         var api = Cluster.Nodes[0].Api;
         using var created = await api.PutAsJsonAsync(
-            Path, new { callback_url = Endpoint.UrlOf("well"), transformation = "{learner: user.id}" });
+            Path, new { callback_url = "https://a.invalid/hook", authorization = "Bearer a", transformation = "user.id" });
         using var cancelled = await api.DeleteAsync(new Uri(Path, UriKind.Relative));
+        await Window.GoAsync("/subscriptions");
+        await Window.OpenDialogAsync("New subscription");
+        await Window.Labelled("ID").FillAsync("protected-1");
+        await Window.Labelled("Callback URL").FillAsync("https://a.invalid/hook");
+        await Window.By(AriaRole.Button, "Create").ClickAsync();
+        await Window.SaysAsync("Give another customer a new ID");
+
         await Window.GoAsync("/subscriptions/protected-1");
-
         await Window.OpenDialogAsync("Reactivate");
-        await Window.SaysAsync("settings: transformation");
-        await Window.AssertAccessibleAsync();
-        await Window.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Reactivate" }).ClickAsync();
+        await MoveAsync("https://b.invalid/hook", "reactivate-new-host");
+        await Window.LeaveDialogAsync("Reactivate for the same customer");
+        await Window.SaysAsync("Subscription reactivated");
 
-        await Window.SaysAsync("not given again: transformation");
-        await Customers.WaitForPhaseAsync(Window, "protected-1", "Paused");
+        await Window.OpenDialogAsync("Settings");
+        await MoveAsync("https://c.invalid/hook", "settings-new-host");
+        await Customers.UntilAsync(
+            "protected-1",
+            view => $"{view.GetProperty("callback_url")}" == "https://c.invalid/hook"
+                && view.GetProperty("authorization_set").GetBoolean() && $"{view.GetProperty("transformation")}" == "user.id",
+            "the subscription has moved with its settings");
+
+        async Task MoveAsync(string url, string screenshot)
+        {
+            await Window.Labelled("Callback URL").FillAsync(url);
+            await Window.SaysAsync("Enter again or remove: the Authorization header");
+            await Window.AssertAccessibleAsync();
+            await Window.ShootAsync(screenshot, isWhole: false);
+            await Window.Labelled("Callback URL").PressAsync("Enter");
+            await Window.SaysAsync("Correct the marked field");
+            await Window.Labelled("Callback URL").PressAsync("Tab");
+            await Expect(Window.Labelled(Keep)).ToBeFocusedAsync();
+            await Window.Page.Keyboard.PressAsync("Space");
+            await Expect(Window.Labelled(Keep)).ToBeCheckedAsync();
+            await Window.Labelled("Callback URL").PressAsync("Enter");
+        }
     }
 
     [Fact]

@@ -84,11 +84,12 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
                 await node.OkAsync(
                     HttpMethod.Put,
                     $"/v1/subscriptions/{id}",
-                    JsonSerializer.Serialize(new { oauth = new { token_url = tokenServer.UrlOf(id) } }));
+                    JsonSerializer.Serialize(new { oauth = new { token_url = tokenServer.UrlOf(id) }, keep_credentials = true }));
             }
 
             // Creates the cancelled one again, which goes on with what it holds, and changes the others.
-            await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}?discard=false", JsonSerializer.Serialize(new { callback_url = endpoint.Url }));
+            var move = JsonSerializer.Serialize(new { callback_url = endpoint.Url, keep_credentials = true });
+            await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}?discard=false", move);
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/resume");
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/replay", """{"all":true}""");
             await endpoint.CountAsync(before + expected.Count);

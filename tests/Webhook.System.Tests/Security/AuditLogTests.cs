@@ -92,8 +92,8 @@ public sealed class AuditLogTests
 
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/dropped/events/%232");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/dropped/drop", """{"events":["#3","typo","event-1"]}""");
-        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/recreated");
-        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/recreated?discard=true", """{"callback_url":"https://example.org/hook"}""");
+        var url = (await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/recreated")).GetProperty("callback_url");
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/recreated?discard=true", $$"""{"callback_url":"{{url}}"}""");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/expired");
         await Subscriptions.Retention.LaterSweep.RunAsync(node, TimeSpan.FromDays(4));
         await node.OkAsync(HttpMethod.Post, "/v1/erasures", JsonSerializer.Serialize(new { id = Lessons.Sample("erased", "event-1").User.Id }));

@@ -246,13 +246,15 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             await ExportCommand.WriteAsync(_api, _throttle, output, isJson, withSecrets);
             var file = ImportFile.Parse(output.ToArray());
             file = file with { Rows = [file.Rows.Single(row => ImportPlan.IdOf(row) == id)] };
-            var importer = new Importer(_api, _throttle, discard: null, TextWriter.Null);
+            var importer = new Importer(_api, _throttle, discard: false, TextWriter.Null);
             if (!withSecrets)
             {
                 Assert.Empty((await importer.PlanAsync(file))[0].Steps);
             }
 
-            // Reactivating a subscription keeps no setting.
+            var blank = new JsonObject(SettingsTable.All.Select(setting => KeyValuePair.Create(setting.Name, (JsonNode?)null)));
+            blank["callback_url"] = Url;
+            await PutAsync(id, blank);
             await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{id}");
             var plans = await importer.PlanAsync(file);
             await importer.ApplyAsync(plans);
@@ -413,21 +415,6 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         var form = new SettingsForm(await ViewAsync(id));
         FindText<SettingsForm>(name)?.SetValue(form, "many");
         Assert.True(form.Problem?.Field == name, $"SettingsForm.Problem does not report text in {name}.");
-    }
-
-    [Theory]
-    [MemberData(nameof(Numbers))]
-    public async Task A_reactivation_warns_that_it_drops_the_number_1_unless_that_is_the_default(string name)
-    {
-        var id = await CreateBlankAsync();
-        var isDefault = SettingsTable.Find(name)!.Stored(await ReadAsync(id)) is 1;
-        await _node.CallAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", $"{{\"{name}\":1}}");
-        var isDropped = !isDefault && SettingsTable.Find(name)!.Stored(await ReadAsync(id)) is 1;
-        await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{id}");
-
-        var dropped = DroppedSettings.Find(await ViewAsync(id), SettingsChange.None);
-
-        Assert.True(dropped.Contains(name) == isDropped, $"DroppedSettings.IsSet is wrong about 1 as the value of {name}.");
     }
 
     [Theory]

@@ -57,7 +57,7 @@ public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<Shared
         });
         Assert.Equal(created.GetProperty("callback_url").GetString(), (await _node.GetAsync(path)).GetProperty("callback_url").GetString());
         await _node.OkAsync(HttpMethod.Delete, path);
-        Assert.Equal(HttpStatusCode.Created, (await CreateAsync(path, "https://example.com/again")).Status);
+        Assert.Equal(HttpStatusCode.PreconditionFailed, (await CreateAsync(path, "https://example.com/again")).Status);
     }
 
     private async Task<(HttpStatusCode Status, JsonElement Body)> CreateAsync(string path, string url)

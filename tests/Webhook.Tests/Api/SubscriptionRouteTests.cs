@@ -114,6 +114,7 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
             await _node.SendAsync(id, $"held-{number}");
         }
 
+        await _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", Settings);
         await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{id}");
 
         await AssertRowsAsync(id, row => row.IfCancelled);

@@ -10,7 +10,7 @@ namespace Webhook.Tests.Operations;
 public sealed class HostChangeTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Fact]
-    public async Task Only_an_operator_can_move_a_stored_private_key_to_another_host()
+    public async Task Only_an_operator_who_says_so_can_move_a_stored_private_key_to_another_host()
     {
         const string id = "moved-key";
         var client = TestCertificate.Create("Client");
@@ -25,6 +25,11 @@ public sealed class HostChangeTests(SharedNode shared) : IClassFixture<SharedNod
 
         Assert.Equal((CommandError.Invalid, "callback_url"), (rejection?.Reason, rejection?.Field));
         Assert.Contains("private key", rejection!.Detail, StringComparison.Ordinal);
-        Assert.Null((await operations.PutAsync(Staff(ApiRole.Operator), view, move)).Rejection);
+        Assert.Equal("callback_url", (await operations.PutAsync(Staff(ApiRole.Operator), view, move)).Rejection?.Field);
+        var keep = move with { KeepCredentials = true };
+        Assert.NotNull((await operations.PutAsync(CustomerOf(view), view, keep)).Rejection);
+        Assert.Null((await operations.PutAsync(Staff(ApiRole.Operator), view, keep)).Rejection);
+        var withKey = move with { CallbackUrl = "https://third.example.com/", ClientCertificate = $"{client.Pem}\n{client.Key}" };
+        Assert.Null((await operations.PutAsync(CustomerOf(view), view, withKey)).Rejection);
     }
 }

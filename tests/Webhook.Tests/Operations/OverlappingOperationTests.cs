@@ -91,7 +91,7 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
     }
 
     [Fact]
-    public async Task A_customer_changes_the_host_by_entering_the_credential_again_and_an_operator_without_it()
+    public async Task A_customer_changes_the_host_by_entering_the_credential_again()
     {
         var view = await CreateAsync();
         var operations = Get<SubscriptionOperations>();
@@ -99,7 +99,6 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
         var change = SettingsChange.None with { CallbackUrl = OtherUrl, Authorization = new Secret("Bearer same") };
 
         Assert.Null((await operations.PutAsync(CustomerOf(view), view, change)).Rejection);
-        Assert.Null((await operations.PutAsync(Operator, view, SettingsChange.None with { CallbackUrl = Url })).Rejection);
     }
 
     [Fact]
@@ -205,11 +204,11 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
 
     private Task CancelAsync() => _node.OkAsync(HttpMethod.Delete, Route);
 
-    /// <summary>Gives the id to another customer.</summary>
+    /// <summary>Gives the id to another customer, by claiming that the same customer is returning.</summary>
     private async Task ReassignAsync()
     {
         await CancelAsync();
-        await _node.CreateAsync(_id, OtherUrl);
+        await _node.OkAsync(HttpMethod.Put, $"{Route}?discard=false", $$"""{"callback_url":"{{OtherUrl}}"}""");
     }
 
     private T Get<T>()

@@ -55,7 +55,7 @@ public sealed class SavedSettingsLogTests : IClassFixture<SharedNode>, IDisposab
         await _operations.PutAsync(Staff(ApiRole.Operator), _id, SettingsChange.None with { Filter = $"user.id == '{Planted}'" });
         await _operations.RotateSecretAsync(ApiKey, _id);
         await _operations.CancelAsync(ApiKey, _id);
-        await _operations.PutAsync(ApiKey, _id, UrlAndCredential, onlyNew: true);
+        await _operations.PutAsync(ApiKey, _id, UrlAndCredential);
 
         Assert.Collection(
             Lines,

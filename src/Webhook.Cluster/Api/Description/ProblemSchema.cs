@@ -23,7 +23,10 @@ internal static class ProblemSchema
                         + string.Join('\n', ProblemType.Descriptions.Select(t => $"- `{t.Key}`: {t.Value}")),
             };
             Add("field", "The invalid field, parameter or header. Omitted if the error is not about a specific field.");
-            Add("code", "`syntax-error` if a filter or transformation cannot be parsed. More codes may be added.");
+            Add(
+                "code",
+                "`syntax-error` if a filter or transformation cannot be parsed, and `deep-merge` if its `merge()` is ambiguous. "
+                    + "A dry run returns `new-host` if a new host would get stored credentials. More codes may be added.");
             Add("header", "The name of the custom header that is invalid, if the field is `headers`.");
             Add("trace_id", "Identifies the request's trace.");
             schema.Properties["rejection"] = new OpenApiSchema

@@ -10,8 +10,7 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Api.Subscriptions;
 
 /// <summary>
-/// A subscription's settings. Null or a blank string removes a value. Omitted fields are unchanged, unless the request
-/// reactivates a cancelled subscription, which starts with blank settings.
+/// A subscription's settings. Null or a blank string removes a value. Omitted fields are unchanged.
 /// </summary>
 /// <param name="CallbackUrl">An absolute HTTPS URL of at most 2,048 characters, without user info or a fragment.</param>
 /// <param name="Authorization">The <c>Authorization</c> header value, sent byte for byte. At most 4,096 characters.</param>
@@ -43,6 +42,14 @@ namespace Webhook.Cluster.Api.Subscriptions;
 /// <param name="Pause">
 /// Set to true to pause the subscription in the same step, so that nothing is delivered in between. False does not end a pause.
 /// </param>
+/// <param name="KeepCredentials">
+/// Set to true to send the stored credentials to a new host. Otherwise, a callback URL or token URL with another host, or with
+/// <c>http</c> instead of <c>https</c>, is rejected unless the request sets or removes each credential. Audited.
+/// </param>
+/// <param name="AllowDeepMerge">
+/// Set to true to restore an exported transformation or filter whose <c>merge()</c> gives another result than in standard
+/// JMESPath. Otherwise, such an expression is rejected unless the subscription already has it.
+/// </param>
 internal sealed record PutBody(
     string? CallbackUrl = null,
     string? Authorization = null,
@@ -57,7 +64,9 @@ internal sealed record PutBody(
     string? ClientKey = null,
     string? TrustedCa = null,
     IReadOnlyDictionary<string, string?>? EncryptedSecrets = null,
-    bool? Pause = null)
+    bool? Pause = null,
+    bool? KeepCredentials = null,
+    bool? AllowDeepMerge = null)
 {
     /// <summary>An import sends all settings at once. Once encrypted, they must still fit into a remoting frame.</summary>
     private const int MaxBytes = 160 * 1024;
@@ -67,7 +76,10 @@ internal sealed record PutBody(
 
     /// <summary>The allowed field names.</summary>
     public static readonly string[] Fields =
-        [.. SettingsTable.All.Select(setting => setting.Name), ExportedSecrets.Field, PauseField];
+    [
+        .. SettingsTable.All.Select(setting => setting.Name), ExportedSecrets.Field, PauseField,
+        SettingsChange.KeepCredentialsField, SettingsChange.AllowDeepMergeField,
+    ];
 
     /// <summary>Reads the request for the subscription <paramref name="id"/>.</summary>
     public static async Task<(SettingsChange Change, IResult? Problem)> ReadAsync(string id, HttpContext context)
@@ -112,6 +124,8 @@ internal sealed record PutBody(
             SettingField<OAuthChange> oauth => oauth.Give(change, ReadOAuth(value)),
             _ when name == ExportedSecrets.Field => change with { EncryptedSecrets = ReadEncryptedSecrets(value) },
             _ when name == PauseField => change with { Pause = ReadFlag(value) },
+            _ when name == SettingsChange.KeepCredentialsField => change with { KeepCredentials = ReadFlag(value) },
+            _ when name == SettingsChange.AllowDeepMergeField => change with { AllowDeepMerge = ReadFlag(value) },
             _ => throw new NotSupportedException($"There is no reader for {name}."),
         };
 

@@ -32,8 +32,8 @@ internal static class SettingsEndpoints
             .WithName("DryRunSettings").Requires(Operation.Preview)
             .WithSummary("Validate settings and get their warnings")
             .WithDescription(
-                "Checks the values in the body of a `PUT`, and returns the `warning` about those values. Nothing is "
-                    + "saved, and the subscription need not exist.")
+                "Checks the values in the body of a `PUT`, and returns the `warning` about those values. Also rejects a "
+                    + "new host that would get stored credentials. Nothing is saved, and the subscription need not exist.")
             .Accepts<PutBody>("application/json").Produces<SettingsDryRun>()
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).WithMetadata(new SuccessLogLevel(LogLevel.Debug));
         routes.MapPost("/{id}/preview", PreviewAsync)

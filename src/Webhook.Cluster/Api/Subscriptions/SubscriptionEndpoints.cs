@@ -20,8 +20,8 @@ internal static class SubscriptionEndpoints
         routes.MapPut("/{id}", PutAsync)
             .WithName("PutSubscription").Requires(Operation.ChangeSettings).WithSummary("Create or update a subscription")
             .WithDescription(
-                "An update keeps the settings that you omit. Reactivating a cancelled subscription drops them, and `warning` "
-                    + "names them. Set `pause` to hold back its queued events until the settings are complete. "
+                "An update keeps the settings that you omit. A request with `callback_url` reactivates a cancelled "
+                    + "subscription, with its stored settings. An id belongs to one customer, so never give it to another. "
                     + "The id has 1 to 128 characters of `A-Z a-z 0-9 . _ -`, and starts with a letter or digit.")
             .Accepts<PutBody>("application/json").Produces<SubscriptionView>()
             .Produces<SubscriptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict)
@@ -43,7 +43,8 @@ internal static class SubscriptionEndpoints
             .WithSummary("Cancel a subscription")
             .WithDescription(
                 "Stops accepting and delivering events. Queued and parked events are kept for the retention period "
-                    + "(`Persistence:Retention`); a `PUT` within that time restores the events, but not the settings.")
+                    + "(`Persistence:Retention`); a `PUT` within that time restores them. The settings are kept, and the id "
+                    + "stays taken.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapGet("", ListAsync)
             .WithName("ListSubscriptions").Requires(Operation.ViewStatus).WithSummary("List subscriptions")
@@ -58,12 +59,12 @@ internal static class SubscriptionEndpoints
         SubscriptionOperations operations,
         [
             FromHeader(Name = "If-None-Match"),
-            Description("Set to * to create only. If the subscription exists and is not cancelled, the response is 412.")
+            Description("Set to * to create only. If the id exists, even as a cancelled subscription, the response is 412.")
         ]
             string? ifNoneMatch = null,
         [Description(
-            "Required to reactivate a cancelled subscription with a different URL while it still has events: true discards them, "
-                + "and false delivers them to the new URL."
+            "When reactivating a cancelled subscription, true deletes its events. A different URL requires false, which confirms "
+                + "that the same customer is returning, and delivers the events to the new URL."
         )]
             bool? discard = null)
     {

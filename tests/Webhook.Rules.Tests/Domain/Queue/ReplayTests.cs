@@ -35,7 +35,7 @@ public class ReplayTests
         else
         {
             subscription.Cancel();
-            subscription.Put(url: "https://example.net/other", discard: true);
+            subscription.Put(url: TestSubscription.Url, discard: true);
         }
 
         subscription.TakeSnapshot();

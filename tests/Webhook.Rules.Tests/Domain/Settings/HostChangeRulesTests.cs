@@ -23,6 +23,10 @@ public sealed class HostChangeRulesTests
         })
         {
             Assert.Equal("callback_url", HostChangeRules.Check(view, Move)?.Field);
+            Assert.NotNull(HostChangeRules.Check(view, Move with { CallbackUrl = "http://example.com/hook" }));
+            Assert.Null(HostChangeRules.Check(view, Move with { CallbackUrl = "https://example.com:8443/hook" }));
+            Assert.Null(HostChangeRules.Check(view with { CallbackUrl = "http://example.org/hook" }, Move));
+            Assert.Null(HostChangeRules.Check(view, Move with { KeepCredentials = true }));
             Assert.Null(HostChangeRules.Check(view, entered));
             Assert.Null(HostChangeRules.Check(view, removed));
             Assert.Null(HostChangeRules.Check(view, Move with { CallbackUrl = "https://EXAMPLE.com/other" }));
@@ -39,6 +43,8 @@ public sealed class HostChangeRulesTests
         Assert.Equal("oauth.token_url", HostChangeRules.Check(WithOAuth, change)?.Field);
         Assert.Equal("oauth.token_url", HostChangeRules.Check(WithCertificate, change)?.Field);
         Assert.Null(HostChangeRules.Check(Bare with { HeadersSet = ["X-Key"] }, change));
+        var plain = OAuthChange.None with { TokenUrl = "http://login.example.com/token" };
+        Assert.Equal("oauth.token_url", HostChangeRules.Check(WithOAuth, change with { OAuth = plain })?.Field);
         // The callback's host has never seen the client secret.
         Assert.NotNull(HostChangeRules.Check(WithOAuth, change with { OAuth = OAuthChange.None with { TokenUrl = Bare.CallbackUrl } }));
     }

@@ -141,7 +141,7 @@ public class OutageHistoryTests
     {
         var subscription = Suspended();
         subscription.Cancel();
-        subscription.Put(url: "https://example.org/hook", discard: discard);
+        subscription.Put(url: TestSubscription.Url, discard: discard);
         Assert.Equal(discard, subscription.View.Outages is null);
     }
 

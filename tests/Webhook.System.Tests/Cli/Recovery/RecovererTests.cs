@@ -259,7 +259,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await PutAsync("returned?discard=false", new { callback_url = NewUrl });
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/cancelled");
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/transferred");
-            await PutAsync("transferred", new { callback_url = NewUrl });
+            await PutAsync("transferred?discard=false", new { callback_url = NewUrl });
             await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/paused/pause");
             await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/resumed/resume");
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/unlinked/links");

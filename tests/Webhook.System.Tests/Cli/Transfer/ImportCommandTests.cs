@@ -122,8 +122,8 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
 
         const string reactivate = $"id,callback_url,cancelled\nleft,{Url}/new,false";
         Assert.Contains("--discard", (await ImportAsync(node, reactivate)).Error, StringComparison.Ordinal);
-        Assert.Equal(0, (await ImportAsync(node, reactivate, "--discard", "true")).Code);
-        Assert.Equal(0, (await node.GetAsync("/v1/subscriptions/left")).GetProperty("undelivered").GetInt32());
+        Assert.Equal(0, (await ImportAsync(node, reactivate, "--discard", "false")).Code);
+        Assert.Equal(1, (await node.GetAsync("/v1/subscriptions/left")).GetProperty("undelivered").GetInt32());
     }
 
     [Fact]

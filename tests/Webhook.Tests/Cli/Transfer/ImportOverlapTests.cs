@@ -51,14 +51,14 @@ public sealed class ImportOverlapTests(SharedNode shared) : IClassFixture<Shared
     {
         await PutAsync(new { callback_url = Url });
         await CancelAsync();
-        var plans = await PlanAsync($"id,callback_url,cancelled\n{_id},{OtherUrl},false");
+        var plans = await PlanAsync($"id,callback_url,cancelled\n{_id},{Url},false");
         await PutAsync(new { callback_url = Url, authorization = "Bearer for-this-url" });
 
         await AssertNotAppliedAsync(plans, "reactivated");
     }
 
     [Fact]
-    public async Task A_subscription_that_lost_its_settings_by_a_cancellation_and_reactivation_is_not_resumed()
+    public async Task A_subscription_that_is_cancelled_and_reactivated_meanwhile_is_not_resumed()
     {
         await PutAsync(new { callback_url = Url, filter = "lesson.id == '7'", pause = true });
         var plans = await PlanAsync($"id,filter,paused\n{_id},lesson.id == '7',false");

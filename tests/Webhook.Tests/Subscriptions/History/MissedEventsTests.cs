@@ -35,7 +35,7 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
     }
 
     [Fact]
-    public async Task Reactivating_without_the_old_filter_warns_about_the_events_that_it_left_out()
+    public async Task Removing_the_filter_during_a_reactivation_warns_about_the_events_that_it_left_out()
     {
         const string route = "/v1/subscriptions/missed-2";
         var node = shared.Node;
@@ -45,7 +45,8 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
         await node.SendAsync("missed-2", "a");
         await node.OkAsync(HttpMethod.Delete, route);
 
-        var view = await node.OkAsync(HttpMethod.Put, route, JsonSerializer.Serialize(new { callback_url = endpoint.Url }));
+        var settings = JsonSerializer.Serialize(new { callback_url = endpoint.Url, filter = "" });
+        var view = await node.OkAsync(HttpMethod.Put, route, settings);
         Assert.Contains("--only-filtered", view.GetProperty("warning").GetString(), StringComparison.Ordinal);
     }
 

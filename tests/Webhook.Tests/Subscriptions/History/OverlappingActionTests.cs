@@ -73,13 +73,13 @@ public sealed class OverlappingActionTests(SharedNode shared) : IClassFixture<Sh
     }
 
     [Fact]
-    public async Task A_replay_queues_nothing_for_the_next_owner_of_the_id()
+    public async Task A_replay_queues_nothing_after_a_reactivation_has_discarded_its_events()
     {
         var stored = await EventsInEveryState.StoreAsync(_node);
         var replayer = Overtaken<Replayer, ReplayDeliveredEvent>(async () =>
         {
-            await _node.OkAsync(HttpMethod.Delete, stored.Path);
-            await _node.OkAsync(HttpMethod.Put, $"{stored.Path}?discard=true", """{"callback_url":"http://127.0.0.1:9/new"}""");
+            var url = (await _node.OkAsync(HttpMethod.Delete, stored.Path)).GetProperty("callback_url");
+            await _node.OkAsync(HttpMethod.Put, $"{stored.Path}?discard=true", $$"""{"callback_url":"{{url}}"}""");
         });
 
         var reply = await replayer.ByIdAsync(stored.Id, ["delivered"], default);

@@ -30,8 +30,16 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     private int? ParsedMaxInFlight => int.TryParse(MaxInFlight, out var number) ? number : null;
 
+    /// <summary>An operator's choice. Never part of a draft, so that it is not restored with another URL.</summary>
+    public bool KeepCredentials { get; set; }
+
+    /// <summary>Names the stored credentials that a new host would get; null if there are none.</summary>
+    public CommandRejected? HostChange => HostChangeRules.Check(Stored, Edits);
+
     /// <summary>A change that contains only the edited fields.</summary>
-    public SettingsChange Change => SettingsChange.None with
+    public SettingsChange Change => Edits with { KeepCredentials = KeepCredentials && HostChange is not null };
+
+    private SettingsChange Edits => SettingsChange.None with
     {
         CallbackUrl = IfEdited(CallbackUrl, Stored.CallbackUrl),
         // OAuth and a static Authorization header are mutually exclusive.

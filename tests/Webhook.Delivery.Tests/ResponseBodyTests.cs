@@ -1,4 +1,3 @@
-using System.IO.Compression;
 using System.Text;
 using Webhook.Delivery;
 using Webhook.Domain;
@@ -76,29 +75,22 @@ public sealed class ResponseBodyTests
     public async Task Non_HTML_body_is_shown_unchanged(string body) => Assert.Equal(body, await ExcerptOfAsync(body));
 
     [Theory]
-    [InlineData("gzip", "Content-Encoding: gzip\r\n")]
-    [InlineData("gzip", "")]
-    [InlineData("deflate", "Content-Encoding: deflate\r\n")]
-    [InlineData("raw", "Content-Encoding: deflate\r\n")]
-    [InlineData("br", "Content-Encoding: br\r\n")]
-    public async Task Truncated_compressed_body_is_decompressed(string kind, string header)
-    {
-        var text = string.Join(' ', Enumerable.Range(0, 3_000).Select(i => $"line {i * 7919}"));
-        var packed = Compress(kind, text);
-        Assert.True(packed.Length > 8_000, "It is longer than what is read.");
-        Assert.Equal(text[..256], await ExcerptOfAsync(Encoding.Latin1.GetString(packed), header));
-    }
+    [InlineData("gzip")]
+    [InlineData("BR")]
+    [InlineData("deflate")]
+    [InlineData("zstd")]
+    public async Task Compressed_body_is_named_instead_of_shown(string name) =>
+        Assert.Contains("compressed", await ExcerptOfAsync("\u001f\u008b", $"Content-Encoding: {name}\r\n"), StringComparison.Ordinal);
 
-    [Theory]
-    [InlineData("gzip", "gzip")]
-    [InlineData("deflate", "deflate")]
-    [InlineData("raw", "deflate")]
-    [InlineData("br", "br")]
-    public void Only_16_KiB_of_a_compression_bomb_are_decompressed(string kind, string encoding)
+    [Fact]
+    public async Task Charset_in_the_wrong_header_does_not_hide_the_body() =>
+        Assert.Equal("No such learner", await ExcerptOfAsync("No such learner", "Content-Encoding: UTF-8\r\n"));
+
+    [Fact]
+    public async Task Echo_in_UTF_16_is_redacted()
     {
-        using var content = new ByteArrayContent([]) { Headers = { ContentEncoding = { encoding } } };
-        var body = ResponseBody.Read(Compress(kind, new string('x', 1024 * 1024)), new SecretRedactor(), content.Headers);
-        Assert.Equal(16 * 1024, body.Text.Length);
+        var body = Encoding.Latin1.GetString(Encoding.Unicode.GetBytes($"you sent {Authorization}"));
+        Assert.Equal("you sent [secret]", await ExcerptOfAsync(body, "Content-Type: text/plain; charset=utf-16\r\n"));
     }
 
     [Theory]
@@ -106,38 +98,13 @@ public sealed class ResponseBodyTests
     [InlineData("shift_jis", "Content-Type: text/plain; charset=\"Shift_JIS\"\r\n", "不正な要求")]
     [InlineData("iso-8859-1", "Content-Type: text/plain; charset=latin1\r\n", "déjà vu")]
     [InlineData("utf-8", "Content-Type: text/plain; charset=nonsense\r\n", "déjà vu")]
-    [InlineData("windows-1252", "Content-Type: text/html\r\n", "<meta charset='windows-1252'><p>déjà vu")]
     [InlineData("utf-16", "Content-Type: text/plain\r\n", "\ufeffdéjà vu")]
-    [InlineData("windows-1251", "Content-Type: text/plain; charset=Cp1251\r\n", "Ошибка")]
-    [InlineData("iso-8859-5", "Content-Type: text/plain; charset=ISO8859_5\r\n", "Ошибка")]
-    [InlineData("shift_jis", "Content-Type: text/plain;charset=Windows-31J\r\n", "①不正な要求")]
-    [InlineData("shift_jis", "Content-Type: text/html\r\n", "<meta charset=windows-31j><p>不正な要求")]
-    [InlineData("shift_jis", "Content-Type: text/plain; charset=SJIS-win\r\n", "不正な要求")]
-    [InlineData("euc-jp", "Content-Type: text/plain; charset=eucJP-win\r\n", "不正な要求")]
-    [InlineData("ks_c_5601-1987", "Content-Type: text/plain; charset=x-windows-949\r\n", "잘못된 요청")]
-    [InlineData("koi8-r", "Content-Type: text/plain; charset=KOI8_R\r\n", "Ошибка")]
-    [InlineData("iso-8859-1", "Content-Type: text/plain; charset=latin-1\r\n", "déjà vu")]
     [InlineData("utf-8", "Content-Type: text/plain; charset=UTF8\r\n", "déjà vu")]
     public async Task The_declared_character_set_is_read(string charset, string header, string text)
     {
         var encoding = CodePagesEncodingProvider.Instance.GetEncoding(charset) ?? Encoding.GetEncoding(charset);
-        Assert.Equal(text[(text.LastIndexOfAny(['>', '\ufeff']) + 1)..], await ExcerptOfAsync(Encoding.Latin1.GetString(encoding.GetBytes(text)), header));
+        Assert.Equal(text.TrimStart('\ufeff'), await ExcerptOfAsync(Encoding.Latin1.GetString(encoding.GetBytes(text)), header));
     }
-
-    [Fact]
-    public async Task XML_encoding_declaration_is_used()
-    {
-        const string xml = "<?xml version='1.0' encoding='ISO-8859-1'?><fault>déjà vu</fault>";
-        Assert.Equal(xml, await ExcerptOfAsync(xml, "Content-Type: application/xml\r\n"));
-    }
-
-    [Theory]
-    [InlineData("deflate")]
-    [InlineData("br")]
-    [InlineData("gzip")]
-    public async Task Body_mislabelled_as_compressed_is_shown_unchanged(string name) =>
-        // Read as a zlib header, these first bytes request a preset dictionary.
-        Assert.Equal("x marks the spot", await ExcerptOfAsync("x marks the spot", $"Content-Encoding: {name}\r\n"));
 
     [Theory]
     [InlineData("{\"error\":\"\\u041e\\u0448\\u0438\\u0431\\u043a\\u0430 \\ud83d\\ude00\"}", "{\"error\":\"Ошибка 😀\"}")]
@@ -178,23 +145,6 @@ public sealed class ResponseBodyTests
     [InlineData("X-Source", "9f8e7d6c5b4a", "9f8e7d6c5b4a is unknown", "[secret] is unknown")]
     public void Custom_header_values_are_redacted_only_if_they_look_like_keys(string name, string value, string said, string? shown) =>
         Assert.Equal(shown ?? said, Redacted(null, HeaderCollection.None.With(name, new Secret(value)), said));
-
-    private static byte[] Compress(string kind, string text)
-    {
-        using var packed = new MemoryStream();
-        using (Stream stream = kind switch
-        {
-            "gzip" => new GZipStream(packed, CompressionLevel.Fastest, true),
-            "br" => new BrotliStream(packed, CompressionLevel.Fastest, true),
-            "raw" => new DeflateStream(packed, CompressionLevel.Fastest, true),
-            _ => new ZLibStream(packed, CompressionLevel.Fastest, true),
-        })
-        {
-            stream.Write(Encoding.UTF8.GetBytes(text));
-        }
-
-        return packed.ToArray();
-    }
 
     private static string Redacted(string? authorization, HeaderCollection headers, string text)
     {

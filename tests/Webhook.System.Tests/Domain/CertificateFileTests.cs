@@ -21,27 +21,24 @@ public sealed class CertificateFileTests : IDisposable
             ("pkcs12 -export -in certificate -inkey key -passout pass:secret", expected),
             ("pkcs12 -export -legacy -in certificate -inkey key -passout pass:secret", expected),
             ("x509 -in certificate -outform DER", expected with { Key = null }),
-            ("x509 -in certificate -trustout -addtrust clientAuth -text -pubkey", expected with { Key = null }),
+            ("x509 -in certificate -text -pubkey", expected with { Key = null }),
             ("crl2pkcs7 -nocrl -certfile certificate", expected with { Key = null }),
             ("crl2pkcs7 -nocrl -certfile certificate -outform DER", expected with { Key = null }),
             ("rsa -in key -traditional", expected with { Certificates = "" }),
-            ("rsa -in key -outform DER", expected with { Certificates = "" }),
-            ("rsa -in key -traditional -aes256 -passout pass:secret", expected with { Certificates = "" }),
-            ("rsa -in key -traditional -des3 -passout pass:secret", expected with { Certificates = "" }),
             ("pkcs8 -topk8 -in key -v1 PBE-SHA1-3DES -passout pass:secret", expected with { Certificates = "" }),
-            ("pkcs8 -topk8 -in key -outform DER -passout pass:secret", expected with { Certificates = "" }),
         })
         {
             await RunAsync($"openssl {command} -out converted");
             Assert.True(file == Read("converted"), command);
-            Assert.True(file == ReadText(Convert.ToBase64String(BytesOf("converted"))), $"base64 of {command}");
         }
 
         await RunAsync("openssl crl2pkcs7 -nocrl -certfile certificate -outform DER -out chain");
-        Assert.All(
-            ["CERTIFICATE", "CMS", "PKCS #7 SIGNED DATA"],
-            label => Assert.Equal(expected.Certificates, ReadText(PemEncoding.WriteString(label, BytesOf("chain"))).Certificates));
+        Assert.Equal(expected.Certificates, ReadText(PemEncoding.WriteString("CERTIFICATE", BytesOf("chain"))).Certificates);
 
+        await RunAsync("openssl rsa -in key -outform DER -out der");
+        Assert.Contains("PEM", ErrorOf("der"), StringComparison.Ordinal);
+        await RunAsync("openssl x509 -in certificate -trustout -addtrust clientAuth -out trusted");
+        Assert.Contains("TRUSTED CERTIFICATE", ErrorOf("trusted"), StringComparison.Ordinal);
         await RunAsync($"openssl pkcs8 -topk8 -in key -iter {PrivateKeys.MaxIterations + 1} -passout pass:secret -out slow");
         Assert.Contains("iterations", ErrorOf("slow"), StringComparison.Ordinal);
         await RunAsync("openssl pkcs8 -topk8 -in key -scrypt -passout pass:secret -out scrypt");
@@ -59,6 +56,15 @@ public sealed class CertificateFileTests : IDisposable
         await RunAsync("openssl pkcs8 -topk8 -in key -passout pass:secret -out encrypted");
         await RunAsync("openssl pkcs12 -export -in certificate -inkey key -passout pass:secret -out pfx");
         Assert.All(["key", "encrypted", "pfx"], name => Assert.Contains(type, ErrorOf(name), StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_key_with_traditional_encryption_is_refused_with_a_command_that_converts_it()
+    {
+        await RunAsync("openssl genrsa -traditional -aes256 -passout pass:secret -out FILE");
+        var error = ErrorOf("FILE");
+        await RunAsync($"{error[error.IndexOf("openssl", StringComparison.Ordinal)..]} -passin pass:secret -passout pass:secret");
+        Assert.NotNull(Read("new.key").Key);
     }
 
     [Fact]

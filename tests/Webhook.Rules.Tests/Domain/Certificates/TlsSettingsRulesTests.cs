@@ -132,27 +132,13 @@ public sealed class TlsSettingsRulesTests
     }
 
     [Fact]
-    public void Files_are_recognized_in_base64_and_with_escaped_characters()
+    public void Text_that_is_still_encoded_is_refused_with_its_cause()
     {
-        var pem = Client.Pem + Client.Key;
-        var pfx = Client.ToPkcs12(null);
-        string[] texts =
-        [
-            Convert.ToBase64String(pfx),
-            $"\"{Convert.ToBase64String(pfx, Base64FormattingOptions.InsertLineBreaks)}\"\r\n",
-            Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)).TrimEnd('='),
-            PemEncoding.WriteString("CERTIFICATE", pfx),
-            JsonSerializer.Serialize(pem.ReplaceLineEndings("\r\n")),
-            JsonSerializer.Serialize(JsonSerializer.Serialize(pem)),
-            $"CERTIFICATE='{pem.ReplaceLineEndings(@"\n").Replace("/", @"\/", StringComparison.Ordinal)}'",
-        ];
-        using var certificate = Client.Load();
-        Assert.All(texts, text =>
-        {
-            var read = CertificateFile.Read(Encoding.UTF8.GetBytes(text), null);
-            Assert.Equal(Client.Pem, read.Certificates);
-            Assert.True(PrivateKeys.Matches(read.Key!.Value, certificate));
-        });
+        static string ErrorOf(string text) =>
+            Assert.Throws<FormatException>(() => CertificateFile.Read(Encoding.UTF8.GetBytes(text), null)).Message;
+
+        Assert.Contains("PKCS #12", ErrorOf(Convert.ToBase64String(Client.ToPkcs12(null))), StringComparison.Ordinal);
+        Assert.Contains("escapes", ErrorOf(JsonSerializer.Serialize(Client.Pem + Client.Key)), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -143,13 +143,9 @@ internal sealed class ForwardProxy
             }
         }
 
-        var lines = Encoding.ASCII.GetString(head, 0, length).Split("\r\n\r\n")[0].Split("\r\n");
-        var line = lines[0].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        return line is [var version, var status, ..] && version.StartsWith("HTTP/", StringComparison.Ordinal)
-            && int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var code)
-                ? (code, lines[1..])
-                : throw new ProxyException(
-                    "Proxy returned an invalid HTTP response.", ErrorKind.NodeFault);
+        var status = LenientReader.FindStatus(head.AsSpan(0, length), out var start)
+            ?? throw new ProxyException("Proxy returned an invalid HTTP response.", ErrorKind.NodeFault);
+        return (status, Encoding.ASCII.GetString(head, start, length - start).Split("\r\n\r\n")[0].Split("\r\n")[1..]);
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
@@ -18,40 +19,11 @@ public static class HostName
 
     private static readonly IdnMapping Mapping = new();
 
-    /// <summary>Unicode compositions by combining mark: the lowercase base letters, and the composed form of each.</summary>
-    private static readonly Dictionary<char, (string Letters, string Composed)> Marks = new()
-    {
-        ['\u0300'] = ("aeiouünеиēōwâăêôơưy", "àèìòùǜǹѐѝḕṑẁầằềồờừỳ"),
-        ['\u0301'] = ("aeiouyclnrszügåæøϊαεηιϋουωгкçēïkmõōpũwâăêôơư", "áéíóúýćĺńŕśźǘǵǻǽǿΐάέήίΰόύώѓќḉḗḯḱḿṍṓṕṹẃấắếốớứ"),
-        ['\u0302'] = ("aeioucghjswyzạẹọ", "âêîôûĉĝĥĵŝŵŷẑậệộ"),
-        ['\u0303'] = ("anoiuvâăeêôơưy", "ãñõĩũṽẫẵẽễỗỡữỹ"),
-        ['\u0304'] = ("aeiouüäȧæǫöõȯyиуgḷṛ", "āēīōūǖǟǡǣǭȫȭȱȳӣӯḡḹṝ"),
-        ['\u0306'] = ("aegiouиужаеȩạ", "ăĕğĭŏŭйўӂӑӗḝặ"),
-        ['\u0307'] = ("cegzaobdfhmnprsśšṣtwxyſ", "ċėġżȧȯḃḋḟḣṁṅṗṙṡṥṧṩṫẇẋẏẛ"),
-        ['\u0308'] = ("aeiouyιυеіаәжзиоөэучыhõūwxt", "äëïöüÿϊϋёїӓӛӝӟӥӧӫӭӱӵӹḧṏṻẅẍẗ"),
-        ['\u0309'] = ("aâăeêioôơuưy", "ảẩẳẻểỉỏổởủửỷ"),
-        ['\u030a'] = ("auwy", "åůẘẙ"),
-        ['\u030b'] = ("ouу", "őűӳ"),
-        ['\u030c'] = ("cdelnrstzaiouügkʒjh", "čďěľňřšťžǎǐǒǔǚǧǩǯǰȟ"),
-        ['\u030f'] = ("aeioruѵ", "ȁȅȉȍȑȕѷ"),
-        ['\u0311'] = ("aeioru", "ȃȇȋȏȓȗ"),
-        ['\u031b'] = ("ou", "ơư"),
-        ['\u0323'] = ("bdhklmnrstvwzaeioơuưy", "ḅḍḥḳḷṃṇṛṣṭṿẉẓạẹịọợụựỵ"),
-        ['\u0324'] = ("u", "ṳ"),
-        ['\u0325'] = ("a", "ḁ"),
-        ['\u0326'] = ("st", "șț"),
-        ['\u0327'] = ("cgklnrstedh", "çģķļņŗşţȩḑḩ"),
-        ['\u0328'] = ("aeiuo", "ąęįųǫ"),
-        ['\u032d'] = ("delntu", "ḓḙḽṋṱṷ"),
-        ['\u032e'] = ("h", "ḫ"),
-        ['\u0330'] = ("eiu", "ḛḭṵ"),
-        ['\u0331'] = ("bdklnrtzh", "ḇḏḵḻṉṟṯẕẖ"),
-        ['\u0653'] = ("ا", "آ"),
-        ['\u0654'] = ("اويەہے", "أؤئۀۂۓ"),
-        ['\u0655'] = ("ا", "إ"),
-        ['\u3099'] = ("かきくけこさしすせそたちつてとはひふへほうゝカキクケコサシスセソタチツテトハヒフヘホウワヰヱヲヽ", "がぎぐげござじずぜぞだぢづでどばびぶべぼゔゞガギグゲゴザジズゼゾダヂヅデドバビブベボヴヷヸヹヺヾ"),
-        ['\u309a'] = ("はひふへほハヒフヘホ", "ぱぴぷぺぽパピプペポ"),
-    };
+    /// <summary>Host names also need the Arabic compositions.</summary>
+    private static readonly Dictionary<(char Letter, char Mark), char> Composed = Compositions.Create(
+        "\u0653\u0627\u0622",
+        "\u0654\u0627\u0623\u0648\u0624\u064a\u0626\u06c1\u06c2\u06d2\u06d3\u06d5\u06c0",
+        "\u0655\u0627\u0625");
 
     /// <summary>The ASCII (Punycode) form of the URL's host; null if the host has no valid form.</summary>
     public static string? ToAscii(Uri url)
@@ -106,9 +78,9 @@ public static class HostName
 
     private static char? Compose(char letter, char next)
     {
-        if (Marks.TryGetValue(next, out var mark))
+        if (Composed.TryGetValue((letter, next), out var composed))
         {
-            return mark.Letters.IndexOf(letter, StringComparison.Ordinal) is >= 0 and var at ? mark.Composed[at] : null;
+            return composed;
         }
 
         // Hangul syllables are composed arithmetically, without a table (Unicode, section 3.12).

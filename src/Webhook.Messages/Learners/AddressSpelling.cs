@@ -10,33 +10,10 @@ internal static class AddressSpelling
 {
     private const string Apostrophes = "'\u2019\u2018\u02BC\u00B4";
 
-    /// <summary>
-    /// Each entry has a combining mark, followed by pairs of a letter and its composition with that mark. Unicode normalization
-    /// does nothing with <c>InvariantGlobalization</c>, which nodes use.
-    /// </summary>
-    private static readonly string[] Table =
-    [
-        "\u0300aàeèiìoòuùüǜnǹеѐиѝēḕōṑwẁâầăằêềôồơờưừyỳ",
-        "\u0301aáeéiíoóuúyýcćlĺnńrŕsśzźüǘgǵåǻæǽøǿϊΐαάεέηήιίϋΰοόυύωώгѓкќçḉēḗïḯkḱmḿõṍōṓpṕũṹwẃâấăắêếôốơớưứ",
-        "\u0302aâeêiîoôuûcĉgĝhĥjĵsŝwŵyŷzẑạậẹệọộ", "\u0303aãnñoõiĩuũvṽâẫăẵeẽêễôỗơỡưữyỹ",
-        "\u0304aāeēiīoōuūüǖäǟȧǡæǣǫǭöȫõȭȯȱyȳиӣуӯgḡḷḹṛṝ", "\u0306aăeĕgğiĭoŏuŭийуўжӂаӑеӗȩḝạặ",
-        "\u0307iİcċeėgġzżaȧoȯbḃdḋfḟhḣmṁnṅpṗrṙsṡśṥšṧṣṩtṫwẇxẋyẏſẛ",
-        "\u0308aäeëiïoöuüyÿιϊυϋеёіїаӓәӛжӝзӟиӥоӧөӫэӭуӱчӵыӹhḧõṏūṻwẅxẍtẗ", "\u0309aảâẩăẳeẻêểiỉoỏôổơởuủưửyỷ", "\u030Aaåuůwẘyẙ",
-        "\u030Boőuűуӳ", "\u030Ccčdďeělľnňrřsštťzžaǎiǐoǒuǔüǚgǧkǩʒǯjǰhȟ", "\u030Faȁeȅiȉoȍrȑuȕѵѷ", "\u0311aȃeȇiȋoȏrȓuȗ",
-        "\u031Boơuư", "\u0323bḅdḍhḥkḳlḷmṃnṇrṛsṣtṭvṿwẉzẓaạeẹiịoọơợuụưựyỵ", "\u0324uṳ", "\u0325aḁ", "\u0326sștț",
-        "\u0327cçgģkķlļnņrŗsştţeȩdḑhḩ", "\u0328aąeęiįuųoǫ", "\u032Ddḓeḙlḽnṋtṱuṷ", "\u032Ehḫ", "\u0330eḛiḭuṵ",
-        "\u0331bḇdḏkḵlḻnṉrṟtṯzẕhẖ",
-        "\u3099かがきぎくぐけげこごさざしじすずせぜそぞただちぢつづてでとどはばひびふぶへべほぼうゔゝゞカガキギクグ",
-        "\u3099ケゲコゴサザシジスズセゼソゾタダチヂツヅテデトドハバヒビフブヘベホボウヴワヷヰヸヱヹヲヺヽヾ",
-        "\u309Aはぱひぴふぷへぺほぽハパヒピフプヘペホポ",
-    ];
-
-    private static readonly Dictionary<(char Letter, char Mark), char> Compositions = Table
-        .SelectMany(entry => entry[1..].Chunk(2).Select(pair => KeyValuePair.Create((pair[0], entry[0]), pair[1])))
-        .ToDictionary();
+    private static readonly Dictionary<(char Letter, char Mark), char> Composed = Compositions.Create("\u0307iİ");
 
     private static readonly Dictionary<char, (char Letter, char Mark)> Decompositions =
-        Compositions.ToDictionary(entry => entry.Value, entry => entry.Key);
+        Composed.ToDictionary(entry => entry.Value, entry => entry.Key);
 
     public static bool AreSame(string first, string second) =>
         Normalize(first).Equals(Normalize(second), StringComparison.OrdinalIgnoreCase);
@@ -53,7 +30,7 @@ internal static class AddressSpelling
         var normal = new StringBuilder(address.Length);
         foreach (var c in address)
         {
-            if (normal.Length > 0 && Compositions.TryGetValue((char.ToLowerInvariant(normal[^1]), c), out var composed))
+            if (normal.Length > 0 && Composed.TryGetValue((char.ToLowerInvariant(normal[^1]), c), out var composed))
             {
                 normal[^1] = composed;
             }

@@ -82,8 +82,9 @@ public static class DurableFiles
             return;
         }
 
-        const int ReadOnly = 0;
-        var descriptor = Open(Encoding.UTF8.GetBytes($"{path}\0"), ReadOnly);
+        // O_RDONLY | O_CLOEXEC. A process that starts meanwhile must not inherit the folder, which would keep its disk busy.
+        var flags = OperatingSystem.IsLinux() ? 0x80000 : 0x1000000;
+        var descriptor = Open(Encoding.UTF8.GetBytes($"{path}\0"), flags);
         if (descriptor < 0)
         {
             throw new IOException($"Cannot sync the folder '{path}': {Marshal.GetLastPInvokeErrorMessage()}.");

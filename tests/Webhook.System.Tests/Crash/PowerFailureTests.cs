@@ -56,6 +56,28 @@ public sealed class PowerFailureTests : IAsyncLifetime, IDisposable
         Assert.True(Directory.Exists(folder));
     }
 
+    [Fact]
+    public async Task A_process_that_starts_during_a_write_inherits_nothing_on_the_disk()
+    {
+        using var finished = new CancellationTokenSource();
+        var writing = Task.Run(() =>
+        {
+            while (!finished.IsCancellationRequested)
+            {
+                DurableFiles.Write(Path.Combine(Disk, "file"), "content"u8);
+            }
+        });
+        var listings = new List<string>();
+        for (var i = 0; i < 50; i++)
+        {
+            listings.Add(await ToolRun.OfAsync("ls", "-l", "/proc/self/fd"));
+        }
+
+        await finished.CancelAsync();
+        await writing;
+        Assert.All(listings, listing => Assert.DoesNotContain(Disk, listing, StringComparison.Ordinal));
+    }
+
     private SecretVault OpenVault() => new(
         () => new KeyRing(new SecretsOptions(), Path.Combine(Disk, "data"), _folder.OpenDatabase()).Load(NullLoggerFactory.Instance), TimeProvider.System);
 

@@ -54,8 +54,8 @@ internal sealed class LearnerFinder(
     {
         var result = new LearnerEvents([], 0, 0, [], null, DescribeScope(query), []) { Subscription = query.Subscription };
         var search = new Search(
-            query, new LearnerRecords(query.Learner), await rejections.FindAsync(query.Learner, query.Subscription, cancellation),
-            Stopwatch.GetTimestamp());
+            query, new LearnerRecords(query.Learner) { WrittenSince = GetWrittenSince(query.Since) },
+            await rejections.FindAsync(query.Learner, query.Subscription, cancellation), Stopwatch.GetTimestamp());
         var searched = 0;
         await foreach (var subscription in scan.SubscriptionsAsync(search.Records, query.Subscription, position, cancellation))
         {
@@ -90,7 +90,7 @@ internal sealed class LearnerFinder(
         var last = search.Query.Until is { } until && !rejected.Any()
             ? await journal.FindLastUntilAsync(id, 1, until, cancellation)
             : long.MaxValue;
-        var read = after > 0 ? after : await FindStartAsync(id, search.Query.Since, cancellation) - 1;
+        var read = after > 0 ? after : await FindStartAsync(id, search.Records.WrittenSince, cancellation) - 1;
         var (isAnswered, isCut) = (true, false);
         await ReadAsync();
 
@@ -156,11 +156,18 @@ internal sealed class LearnerFinder(
     }
 
     /// <summary>A summary has the time of its first record, so an earlier one can contain events of the time range.</summary>
-    private async Task<long> FindStartAsync(string id, DateTimeOffset? since, CancellationToken cancellation) =>
-        since is not { } time || time <= DateTimeOffset.UnixEpoch
-            ? 1
-            : await journal.FindFirstSinceAsync(
-                id, 1, clock.GetUtcNow() - time < policy.Retention ? time : time - DeliveryPolicy.MaxSummarySpan, cancellation);
+    private DateTimeOffset? GetWrittenSince(DateTimeOffset? since)
+    {
+        if (since is not { } time || time <= DateTimeOffset.UnixEpoch)
+        {
+            return null;
+        }
+
+        return clock.GetUtcNow() - time < policy.Retention ? time : time - DeliveryPolicy.MaxSummarySpan;
+    }
+
+    private async Task<long> FindStartAsync(string id, DateTimeOffset? writtenSince, CancellationToken cancellation) =>
+        writtenSince is { } time ? await journal.FindFirstSinceAsync(id, 1, time, cancellation) : 1;
 
     private string DescribeScope(LearnerQuery query) =>
         (query.Subscription is { } id ? $"{LearnerScan.DescribeScope(id)} " : "")

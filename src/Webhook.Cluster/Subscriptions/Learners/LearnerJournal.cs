@@ -152,8 +152,11 @@ internal sealed class LearnerJournal(Database database, JournalReader journal, i
             async connection =>
             {
                 var (first, last) = (SubscriptionActor.PersistenceIdOf(firstId), SubscriptionActor.PersistenceIdOf(lastId));
+                var since = (records.WrittenSince - JournalReader.ClockMargin)?.UtcTicks ?? 0;
                 var candidates = connection.GetTable<JournalRecord>()
                     .Where(r => r.PersistenceId.CompareTo(first) >= 0 && r.PersistenceId.CompareTo(last) <= 0 && !r.Deleted)
+                    // A record without a timestamp may be from any time.
+                    .Where(r => r.Created >= since || r.Created == 0)
                     .Where(records.Candidates(afterHashMatch: false))
                     .Select(r => new { r.PersistenceId, Row = new JournalRow(r.SequenceNumber, r.Manifest, r.Message) });
                 var found = new HashSet<string>(StringComparer.Ordinal);

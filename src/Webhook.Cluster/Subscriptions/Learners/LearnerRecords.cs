@@ -31,6 +31,9 @@ internal sealed class LearnerRecords(LearnerKey learner)
 
     public LearnerKey Learner => learner;
 
+    /// <summary>The time before which no record matters to the search; null to search all history.</summary>
+    public DateTimeOffset? WrittenSince { get; init; }
+
     /// <summary>The hashes of the learner's id and of each spelling of their email address.</summary>
     public IEnumerable<uint> Hashes => _hashes.SelectMany(h => new[] { h.Email, h.Id }).Where(h => h != 0).Distinct();
 

@@ -113,6 +113,27 @@ public sealed class LearnerJournalTests : IDisposable
         Assert.Equal("0", Assert.Single(verified, s => s.Learners.Count > 0).Id);
     }
 
+    [Theory]
+    [InlineData(-1, true)]
+    [InlineData(0.5, true)]
+    [InlineData(2, false)]
+    public async Task A_search_skips_records_from_over_an_hour_before_its_start(double hoursAfterTheEvent, bool isSearched)
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        using var journal = new SimulatedJournal(database, "a");
+        var records = new LearnerRecords(new LearnerKey(null, Learners[0].Id))
+        {
+            WrittenSince = journal.Now.AddHours(hoursAfterTheEvent),
+        };
+        journal.Write(new EventAccepted("e1", journal.Now, Payload(Learners[0])));
+        await journal.FlushAsync();
+
+        var batch = await new LearnerJournal(database, new JournalReader(database))
+            .CheckNextAsync(records, "", new HashSet<string>(), CancellationToken.None);
+
+        Assert.Equal(isSearched, batch.InRecords.Contains("a"));
+    }
+
     [Fact]
     [Trait("Category", "Gate")]
     public async Task A_filtered_event_is_delivered_if_a_later_summary_has_its_replay()

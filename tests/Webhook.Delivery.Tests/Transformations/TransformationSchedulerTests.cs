@@ -90,7 +90,8 @@ public sealed class TransformationSchedulerTests
         for (var number = 0; number < 30; number++)
         {
             var generator = new ExpressionGenerator(Generators.CreateRandom(number), isExtreme: true);
-            var expression = generator.NextExpression();
+            // A seed may give no costly expression.
+            var expression = number == 0 ? CostlyEvaluation.Expression : generator.NextExpression();
             var payload = generator.NextPayload();
             var expected = PayloadTransformer.Transform(expression, payload);
 

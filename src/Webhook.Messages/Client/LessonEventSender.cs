@@ -73,7 +73,7 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
     {
         ArgumentNullException.ThrowIfNull(lesson);
         var rendered = LessonPayload.ToRendered(lesson);
-        return SendAsync(rendered, EventCheck.Check(rendered), cancellation);
+        return SendAsync(rendered, EventCheck.CheckForSending(rendered), cancellation);
     }
 
     /// <inheritdoc />
@@ -81,7 +81,7 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
     {
         ArgumentNullException.ThrowIfNull(rendered);
         var (canonical, rejection) = rendered.OutboxCallback is null
-            ? EventCheck.Check(rendered)
+            ? EventCheck.CheckForSending(rendered)
             : EventCheck.CheckOutboxRow(rendered);
         if (canonical is not null && canonical.Payload.Equals(rendered.Payload))
         {

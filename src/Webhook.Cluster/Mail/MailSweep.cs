@@ -56,7 +56,9 @@ internal sealed partial class MailSweep(
 
     /// <summary>The next retry time of each subscription whose email could not be sent.</summary>
     private readonly Dictionary<string, DateTimeOffset> _postponed = new(StringComparer.Ordinal);
-    private bool _isDown;
+
+    /// <summary>The server's fault that was logged last; null while the server works.</summary>
+    private string? _fault;
 
     /// <inheritdoc />
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
@@ -115,12 +117,12 @@ internal sealed partial class MailSweep(
                 catch (MailServerException e)
                 {
                     meter.CountEmail(EmailOutcome.Failed);
-                    if (!_isDown)
+                    if (e.Message != _fault)
                     {
                         LogServerDown(e.Message);
                     }
 
-                    _isDown = true;
+                    _fault = e.Message;
                     return;
                 }
 
@@ -261,12 +263,12 @@ internal sealed partial class MailSweep(
 
     private void MarkServerUp()
     {
-        if (_isDown)
+        if (_fault is not null)
         {
             LogServerUp();
         }
 
-        _isDown = false;
+        _fault = null;
     }
 
     [LoggerMessage(LogLevel.Warning, "Cannot send customer emails; retrying every minute: {Fault}")]

@@ -15,7 +15,10 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     private readonly ILogger<HealthGauges> _log;
-    private readonly HashSet<string> _failing = new(StringComparer.Ordinal);
+
+    /// <summary>The description that was logged last for each failing check.</summary>
+    private readonly Dictionary<string, string> _failing = new(StringComparer.Ordinal);
+
     private volatile HealthReport? _report;
     private bool _wasReady;
 
@@ -73,9 +76,10 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
                     LogPasses(name);
                 }
             }
-            else if (_failing.Add(name))
+            else if ((check.Description ?? "not healthy") is var cause && cause != _failing.GetValueOrDefault(name))
             {
-                LogFails(name, check.Description ?? "not healthy");
+                _failing[name] = cause;
+                LogFails(name, cause);
             }
         }
     }

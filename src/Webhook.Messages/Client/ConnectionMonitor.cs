@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 
 namespace Webhook.Messages;
@@ -21,6 +22,9 @@ internal sealed class ConnectionMonitor : IDisposable
     /// <summary>The connection state that was last logged; null before the first log entry.</summary>
     private bool? _isConnected;
 
+    private string? _loggedReasons;
+    private long _diagnosedAt;
+
     public ConnectionMonitor(PendingReceipts receipts, ISenderTransport transport, ILogger logger)
     {
         _receipts = receipts;
@@ -28,6 +32,9 @@ internal sealed class ConnectionMonitor : IDisposable
         _logger = logger;
         _ = WatchAsync();
     }
+
+    /// <summary>How often an outage is diagnosed again, because its cause can change.</summary>
+    public TimeSpan DiagnosisInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     public void Dispose() => _disposed.Cancel();
 
@@ -64,15 +71,27 @@ internal sealed class ConnectionMonitor : IDisposable
             }
 
             _isConnected = true;
+            _loggedReasons = null;
+            return;
         }
-        else if (_isConnected != false && _receipts.HasTimedOut && _receipts.Silence >= SilenceLimit)
+
+        var isDue = _isConnected != false || Stopwatch.GetElapsedTime(_diagnosedAt) >= DiagnosisInterval;
+        if (!isDue || !_receipts.HasTimedOut || _receipts.Silence < SilenceLimit)
         {
-            var reasons = await _transport.DiagnoseAsync(_disposed.Token).ConfigureAwait(false);
+            return;
+        }
+
+        var reasons = await _transport.DiagnoseAsync(_disposed.Token).ConfigureAwait(false);
+        if (reasons != _loggedReasons)
+        {
             _logger.LogWarning(
                 "No receipt from the cluster for {Seconds} s; events will be retried until it responds. {Reasons}",
-                (int)SilenceLimit.TotalSeconds, reasons);
-            _isConnected = false;
+                (int)_receipts.Silence.TotalSeconds, reasons);
         }
+
+        _isConnected = false;
+        _loggedReasons = reasons;
+        _diagnosedAt = Stopwatch.GetTimestamp();
     }
 }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
@@ -118,7 +119,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
-    public async Task A_mail_server_outage_delays_emails_and_is_logged_once()
+    public async Task A_mail_server_outage_delays_emails_and_each_cause_is_logged_once()
     {
         await using var server = await EximServer.StartAsync();
         await server.StopAsync();
@@ -138,13 +139,24 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
             using var ready = await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative));
             Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
 
+            using (var listener = new TcpListener(IPAddress.Loopback, server.Port))
+            {
+                listener.Start();
+                clock.Later = 8 * Minute;
+                var sweeping = sweep.RunOnceAsync(CancellationToken.None);
+                using var client = await listener.AcceptSocketAsync();
+                await client.SendAsync("554 No service\r\n"u8.ToArray());
+                await sweeping;
+            }
+
+            Assert.Equal(2, _log.Collector.Count);
             await server.RunAsync();
             clock.Later = 10 * Minute;
             await sweep.RunOnceAsync(CancellationToken.None);
         }
 
         Assert.Equal("a@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
-        Assert.Equal(["failed", "failed", "failed", "sent"], TakeOutcomes(emails));
+        Assert.Equal(["failed", "failed", "failed", "failed", "sent"], TakeOutcomes(emails));
         Assert.Contains("available again", _log.LatestRecord.Message, StringComparison.Ordinal);
     }
 

@@ -24,4 +24,23 @@ public sealed class HealthGaugesTests
             return gauges.Faults;
         }
     }
+
+    [Fact]
+    public async Task A_failing_check_is_logged_again_only_when_its_cause_changes()
+    {
+        await using var services = new ServiceCollection().AddMetrics().AddFakeLogging().AddSingleton<HealthGauges>()
+            .BuildServiceProvider();
+
+        foreach (var cause in new[] { "unreachable", "unreachable", "wrong password" })
+        {
+            var entries = new Dictionary<string, HealthReportEntry>
+            {
+                ["journal"] = new(HealthStatus.Degraded, cause, TimeSpan.Zero, null, null),
+            };
+            await services.GetRequiredService<HealthGauges>().PublishAsync(new HealthReport(entries, TimeSpan.Zero), default);
+        }
+
+        Assert.Equal(2, services.GetFakeLogCollector().Count);
+        Assert.Contains("wrong password", services.GetFakeLogCollector().LatestRecord.Message, StringComparison.Ordinal);
+    }
 }

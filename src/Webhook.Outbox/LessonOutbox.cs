@@ -142,7 +142,7 @@ public sealed class LessonOutbox
     /// <param name="since">Resends events whose latest receipt was at or after this time, by the database's clock.</param>
     /// <param name="cancellation">Stops queuing events.</param>
     /// <returns>The number of events queued in all databases, excluding events that were already queued.</returns>
-    /// <exception cref="InvalidOperationException"><see cref="LessonOutboxOptions.KeepAccepted"/> is not set.</exception>
+    /// <exception cref="InvalidOperationException"><see cref="LessonOutboxOptions.KeepAccepted"/> is zero.</exception>
     public Task<int> ResendAsync(DateTimeOffset since, CancellationToken cancellation = default) =>
         QueueKeptAsync(since, null, cancellation);
 
@@ -154,7 +154,7 @@ public sealed class LessonOutbox
     /// <param name="subscriptions">The subscription ids. No other subscription's events are resent.</param>
     /// <param name="cancellation">Stops queuing events.</param>
     /// <returns>The number of events queued.</returns>
-    /// <exception cref="InvalidOperationException"><see cref="LessonOutboxOptions.KeepAccepted"/> is not set.</exception>
+    /// <exception cref="InvalidOperationException"><see cref="LessonOutboxOptions.KeepAccepted"/> is zero.</exception>
     public Task<int> ResendAsync(
         DateTimeOffset since, IEnumerable<string> subscriptions, CancellationToken cancellation = default)
     {
@@ -220,12 +220,23 @@ public sealed class LessonOutbox
     /// Creates the table <c>lesson_outbox</c> in each registered database, and <c>lesson_outbox_kept</c> where events are kept,
     /// unless they exist. To create them in your own migrations instead, use the SQL from the documentation.
     /// </summary>
+    /// <remarks>
+    /// On PostgreSQL, the roles <c>anon</c> and <c>authenticated</c> get no rights to a new table. A failure to create
+    /// <c>lesson_outbox_kept</c> does not stop your service: the background service logs it, and events wait in the outbox.
+    /// </remarks>
     /// <exception cref="NotSupportedException">A database is not PostgreSQL, MySQL, MariaDB or SQLite.</exception>
     public async Task CreateTableAsync(CancellationToken cancellation = default)
     {
         foreach (var table in _tables)
         {
-            await table.CreateAsync(cancellation).ConfigureAwait(false);
+            try
+            {
+                await table.CreateAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (OutboxSetupException)
+            {
+                // Adding events needs only lesson_outbox. The dispatcher retries, and logs the error.
+            }
         }
     }
 
@@ -259,13 +270,15 @@ public sealed class LessonOutbox
         if (_tables.All(table => table.Kept is null))
         {
             throw new InvalidOperationException(
-                "This outbox keeps no events, so it cannot resend them. Set KeepAccepted in AddLessonOutbox.");
+                "This outbox keeps no events, so it cannot resend them. KeepAccepted is zero in AddLessonOutbox.");
         }
 
         var total = 0;
         foreach (var table in _tables.Where(table => table.Kept is not null))
         {
             var kept = table.Kept!;
+            var isBeyondKept = DateTimeOffset.UtcNow - since > kept.Retention
+                && !await kept.HasReceiptsAsync(DateTimeOffset.UnixEpoch, since, cancellation).ConfigureAwait(false);
             var (queued, skipped) = await kept.ResendAsync(since, subscriptions, cancellation).ConfigureAwait(false);
             SignalAdded();
             total += queued;
@@ -276,7 +289,7 @@ public sealed class LessonOutbox
                 await table.Checkpoints.ClearIncompleteAsync(cancellation).ConfigureAwait(false);
             }
 
-            if (DateTimeOffset.UtcNow - since > kept.Retention)
+            if (isBeyondKept)
             {
                 OutboxLog.ResendIncomplete(_logger, since, kept.DatabaseName, kept.Retention);
             }

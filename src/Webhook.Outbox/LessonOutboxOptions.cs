@@ -5,13 +5,16 @@ public sealed class LessonOutboxOptions
 {
     internal const int MaxKeepDays = 3650;
 
+    internal static readonly TimeSpan DefaultKeep = TimeSpan.FromDays(2);
+
     /// <summary>
     /// How long to keep an event after its latest receipt, so that it can be resent if the cluster's database loses it. Choose
-    /// more than the time between the cluster's backups. The default, zero, deletes each event at its receipt.
+    /// more than the time between the cluster's backups. The default is two days. Zero deletes each event at its receipt.
     /// </summary>
     /// <remarks>
     /// Events move to the table <c>lesson_outbox_kept</c>, including those rejected as <c>NoSubscription</c>. They contain
-    /// personal data. Set the same value on every instance of your service: an instance without it keeps nothing that it sends.
+    /// personal data. While the cluster is unavailable or the outbox is incomplete, they stay up to 30 days longer. Set the same
+    /// value on every instance that shares the database.
     /// </remarks>
     /// <exception cref="ArgumentOutOfRangeException">The value is negative, or more than 3,650 days.</exception>
     public TimeSpan KeepAccepted
@@ -20,11 +23,11 @@ public sealed class LessonOutboxOptions
         set => field = value >= TimeSpan.Zero && value <= TimeSpan.FromDays(MaxKeepDays)
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, $"KeepAccepted must be from 0 to {MaxKeepDays} days.");
-    }
+    } = DefaultKeep;
 
     /// <summary>
     /// Whether the outbox finds out by itself which kept events the cluster's database has lost, and resends them. The default is
-    /// true. It needs <see cref="KeepAccepted"/>, and version 0.7.0 or later on every node.
+    /// true. It needs a <see cref="KeepAccepted"/> above zero, and version 0.7.0 or later on every node.
     /// </summary>
     public bool AutoResend { get; set; } = true;
 }

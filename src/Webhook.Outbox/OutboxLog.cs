@@ -125,6 +125,12 @@ internal static partial class OutboxLog
             + "UPDATE lesson_outbox SET subscription_id = '' WHERE id = 0")]
     public static partial void SharedId(ILogger logger, string outbox, string? database);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Revoked the rights of the role anon to the outbox in {Database}. Until now, users of a public API could read or forge "
+            + "events, so check lesson_outbox and lesson_outbox_kept for forgeries")]
+    public static partial void AnonRevoked(ILogger logger, string? database);
+
     [LoggerMessage(LogLevel.Warning, "The outbox in {Database} may not see all its events. {Error}")]
     public static partial void RowsHidden(ILogger logger, string? database, string error);
 

@@ -10,7 +10,7 @@ var builder = WebApplication.CreateBuilder(args);
 var database = builder.Configuration.GetConnectionString("Lessons");
 builder.Services.AddDbContext<LessonsContext>(options => options.UseNpgsql(database, npgsql => npgsql.EnableRetryOnFailure()));
 builder.Services.AddLessonEventSender(builder.Configuration.GetRequiredSection("Webhooks").Get<LessonEventSenderOptions>()!);
-builder.Services.AddLessonOutbox(() => new NpgsqlConnection(database), options => options.KeepAccepted = TimeSpan.FromDays(2));
+builder.Services.AddLessonOutbox(() => new NpgsqlConnection(database));
 
 var app = builder.Build();
 await using (var scope = app.Services.CreateAsyncScope())

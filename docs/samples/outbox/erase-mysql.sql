@@ -18,7 +18,7 @@ DELETE FROM lesson_outbox WHERE CASE WHEN INSTR(payload, ',"custom_fields":{') O
     SUBSTRING_INDEX(SUBSTRING_INDEX(payload, ',"custom_fields":{', 1), '},"lesson":{', 1), '}}') USING utf8mb4),
     '$.user.id'))) AS BINARY) END;
 
--- Only needed with KeepAccepted.
+-- Skip this statement only if the table does not exist.
 DELETE FROM lesson_outbox_kept WHERE CASE WHEN INSTR(payload, ',"custom_fields":{') OR INSTR(payload, '},"lesson":{') THEN
   @email = CAST(LOWER(TRIM(JSON_UNQUOTE(JSON_EXTRACT(CONVERT(CONCAT(
     SUBSTRING_INDEX(SUBSTRING_INDEX(payload, ',"custom_fields":{', 1), '},"lesson":{', 1), '}}') USING utf8mb4),

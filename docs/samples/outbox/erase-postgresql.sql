@@ -16,7 +16,7 @@ SET row_security = off;
 
 DELETE FROM lesson_outbox WHERE pg_temp.is_learner(payload);
 
--- Only needed with KeepAccepted.
+-- Skip this statement only if the table does not exist.
 DELETE FROM lesson_outbox_kept WHERE pg_temp.is_learner(payload);
 
 RESET row_security;

@@ -14,7 +14,7 @@ DELETE FROM lesson_outbox WHERE EXISTS (
     lower(trim(json_extract(fields, '$.user.email'))) = lower(nullif(trim(learner.email), ''))
     OR trim(json_extract(fields, '$.user.id')) = nullif(trim(learner.id), '') END);
 
--- Only needed with KeepAccepted.
+-- Skip this statement only if the table does not exist.
 DELETE FROM lesson_outbox_kept WHERE EXISTS (
   SELECT 1 FROM temp.learner, (
     SELECT substr(json, 1, instr(replace(json, ',"custom_fields":{', '},"lesson":{'), '},"lesson":{') - 1) || '}}' AS fields

@@ -9,7 +9,7 @@ CREATE TABLE IF NOT EXISTS lesson_outbox (
   INDEX lesson_outbox_waiting (expires_at, id, subscription_id)
 );
 
--- Only needed with KeepAccepted.
+-- Holds accepted events, so that the outbox can resend them after a restore of the cluster.
 CREATE TABLE IF NOT EXISTS lesson_outbox_kept (
   id bigint NOT NULL PRIMARY KEY,
   subscription_id varchar(128) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,

@@ -9,7 +9,7 @@ CREATE TABLE IF NOT EXISTS lesson_outbox (
 );
 CREATE INDEX IF NOT EXISTS lesson_outbox_waiting ON lesson_outbox (id, subscription_id) WHERE expires_at IS NULL;
 
--- Only needed with KeepAccepted.
+-- Holds accepted events, so that the outbox can resend them after a restore of the cluster.
 CREATE TABLE IF NOT EXISTS lesson_outbox_kept (
   id integer PRIMARY KEY,
   subscription_id text NOT NULL,

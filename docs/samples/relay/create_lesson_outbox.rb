@@ -24,6 +24,7 @@ class CreateLessonOutbox < ActiveRecord::Migration[6.1]
         t.index [:id, :subscription_id], name: "lesson_outbox_waiting", where: "expires_at IS NULL"
       end
     end
+    revoke_public_access :lesson_outbox
   end
 
   def create_kept
@@ -34,6 +35,15 @@ class CreateLessonOutbox < ActiveRecord::Migration[6.1]
       time_column t, :received_at, mysql_precision: 3, null: false
       t.index (mysql? || sqlite? ? [:received_at] : [:received_at, :id]), name: "lesson_outbox_kept_received"
     end
+    revoke_public_access :lesson_outbox_kept
+  end
+
+  # Supabase opens every new table to the roles of its public API.
+  def revoke_public_access(table)
+    return if mysql? || sqlite?
+
+    roles = connection.select_values("SELECT rolname FROM pg_roles WHERE rolname IN ('anon', 'authenticated')")
+    roles.each { |role| execute "REVOKE ALL ON #{table} FROM #{role}" }
   end
 
   def event_columns(table)

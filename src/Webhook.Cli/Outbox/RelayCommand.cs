@@ -18,15 +18,12 @@ internal static class RelayCommand
         CustomParser = ParseListen,
     };
 
-    private const string KeepHint =
-        "how long to keep accepted events for a restore of the cluster. Use --keep 2d with nightly backups, and the same period "
-        + "for every relay and service on this database";
-
     public static Command Create(INodeHost host)
     {
         var keep = new Option<TimeSpan>("--keep")
         {
-            Description = $"Required: {KeepHint}. 0 keeps nothing",
+            Description = "How long to keep accepted events for a restore of the cluster. The default, 2d, suits nightly "
+                + "backups. Use the same period for every relay and service on this database. 0 keeps nothing",
             HelpName = "duration",
             CustomParser = ParseKeep,
         };
@@ -36,19 +33,12 @@ internal static class RelayCommand
             keep,
             Listen,
         };
-        relay.Validators.Add(result =>
-        {
-            if (result.GetResult(keep) is null)
-            {
-                result.AddError($"--keep is required: {KeepHint}.");
-            }
-        });
         relay.SetAction(parsed => OutboxCommands.ReportErrorsAsync(() =>
         {
             var url = parsed.GetRequiredValue(CommandLine.Url);
             var cluster = new LessonEventSenderOptions { Url = url.AbsoluteUri, ApiKey = CommandLine.GetApiKey(parsed) };
-            return host.RunRelayAsync(
-                new(OutboxConnection.From(parsed), parsed.GetValue(keep), cluster, parsed.GetValue(Listen)));
+            var period = parsed.GetResult(keep) is null ? LessonOutboxOptions.DefaultKeep : parsed.GetValue(keep);
+            return host.RunRelayAsync(new(OutboxConnection.From(parsed), period, cluster, parsed.GetValue(Listen)));
         }));
         return relay;
     }

@@ -58,7 +58,7 @@ internal static class HelpExamples
         "webhook audit list --all --output json",
         "webhook outbox list",
         "webhook outbox retire lessons-80da8fed0658c14e",
-        "webhook outbox relay --database sqlite:lessons.db --keep 2d --listen http://127.0.0.1:8090",
+        "webhook outbox relay --database sqlite:lessons.db --listen http://127.0.0.1:8090",
         "webhook outbox resend --since 2026-03-01T01:50:00Z",
         "webhook outbox resend --since 2h --subscription acme",
         "webhook outbox retry --subscription acme",

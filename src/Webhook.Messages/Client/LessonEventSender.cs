@@ -13,6 +13,9 @@ namespace Webhook.Messages;
 /// </remarks>
 public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, IAsyncDisposable, IDisposable
 {
+    /// <summary>An outbox retries every minute by itself, so it gets the rejection instead of a longer wait.</summary>
+    private static readonly TimeSpan MaxOutboxWait = TimeSpan.FromMinutes(1);
+
     private readonly LessonEventSenderOptions _options;
     private readonly PendingReceipts _receipts;
     private readonly ISenderTransport _transport;
@@ -224,6 +227,11 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
             if (receipt is not Rejected { IsTemporary: true } rejected)
             {
                 return receipt;
+            }
+
+            if (rendered.OutboxCallback is not null && rejected.RetryAfter > MaxOutboxWait)
+            {
+                return rejected;
             }
 
             rendered.OutboxCallback?.Invoke(rejected);

@@ -7,8 +7,10 @@ namespace Webhook.Outbox;
 /// <param name="Now">When this was read.</param>
 /// <param name="LastWritten">The time in the last checkpoint that the cluster confirmed.</param>
 /// <param name="IncompleteAt">The time in the first checkpoint after a period that the outbox could not resend.</param>
+/// <param name="PurgedUntil">The latest receipt of any purged event.</param>
 internal sealed record LocalCheckpoint(
-    string OutboxId, DateTimeOffset Now, DateTimeOffset? LastWritten, DateTimeOffset? IncompleteAt);
+    string OutboxId, DateTimeOffset Now, DateTimeOffset? LastWritten, DateTimeOffset? IncompleteAt,
+    DateTimeOffset? PurgedUntil = null);
 
 /// <summary>What follows from comparing the cluster's checkpoint with the outbox's own.</summary>
 /// <param name="Time">The time for the next checkpoint.</param>
@@ -23,7 +25,7 @@ internal sealed record CheckpointDecision(DateTimeOffset Time)
     /// <summary>Whether the database has certainly lost records, and has not just been restarted.</summary>
     public bool IsLoss { get; init; }
 
-    /// <summary>Whether the loss reaches back beyond the kept events.</summary>
+    /// <summary>Whether events from the lost period have been purged.</summary>
     public bool IsExpired { get; init; }
 
     /// <summary>Whether the outbox has written a checkpoint before, but the database has none.</summary>
@@ -33,7 +35,7 @@ internal sealed record CheckpointDecision(DateTimeOffset Time)
     public DateTimeOffset? IncompleteAt { get; init; }
 }
 
-/// <summary>Decides what to resend. See <c>docs/decisions/sender-outbox.md</c>.</summary>
+/// <summary>Decides what to resend, and what to purge. See <c>docs/decisions/sender-outbox.md</c>.</summary>
 internal static class CheckpointRule
 {
     /// <summary>Covers receipts whose transaction is still open, and small steps of the clock.</summary>
@@ -45,16 +47,16 @@ internal static class CheckpointRule
     /// <summary>A write whose reply was lost also looks like another writer's, but not this many times in a row.</summary>
     public const int OverwritesOfSharedId = 3;
 
-    private static readonly TimeSpan IncompleteFor = TimeSpan.FromHours(24);
+    /// <summary>How far beyond its period an event can be kept. Payloads are personal data.</summary>
+    private static readonly TimeSpan MaxExtension = TimeSpan.FromDays(30);
 
     /// <param name="local">The outbox's own state.</param>
     /// <param name="cluster">The cluster's state, which was read after <paramref name="local"/>.</param>
-    /// <param name="keepAccepted">How long events are kept.</param>
     /// <param name="isFinal">Whether sending has stopped, and no more receipts will be recorded.</param>
-    public static CheckpointDecision Decide(LocalCheckpoint local, CheckpointState cluster, TimeSpan keepAccepted, bool isFinal)
+    public static CheckpointDecision Decide(LocalCheckpoint local, CheckpointState cluster, bool isFinal)
     {
         // A checkpoint from before the incomplete period means that a better backup was restored, and the resend covers it.
-        var isSettled = local.Now - local.IncompleteAt > IncompleteFor || cluster.Checkpoint?.Time < local.IncompleteAt;
+        var isSettled = cluster.Checkpoint?.Time < local.IncompleteAt;
         var decision = new CheckpointDecision(NextTime(local, isFinal)) { IncompleteAt = isSettled ? null : local.IncompleteAt };
         if (cluster.Checkpoint is not { } checkpoint)
         {
@@ -67,8 +69,21 @@ internal static class CheckpointRule
             ResendSince = isLoss || checkpoint.Epoch != cluster.Epoch ? checkpoint.Time : null,
             CoveredUntil = (isLoss ? local.LastWritten : checkpoint.Time) + Margin + MaxUnchecked,
             IsLoss = isLoss,
-            IsExpired = isLoss && local.Now - checkpoint.Time > keepAccepted,
+            IsExpired = isLoss && checkpoint.Time <= local.PurgedUntil,
         };
+    }
+
+    /// <summary>Returns the time before which a receipt's kept event has expired.</summary>
+    public static DateTimeOffset PurgeBefore(LocalCheckpoint local, TimeSpan keepAccepted)
+    {
+        var earliest = local.Now - MaxExtension;
+        // An empty database confirms checkpoints too.
+        if (local.IncompleteAt is not null || local.LastWritten < earliest)
+        {
+            return earliest - keepAccepted;
+        }
+
+        return (local.LastWritten is { } confirmed && confirmed < local.Now ? confirmed : local.Now) - keepAccepted;
     }
 
     /// <summary>Counts the consecutive checkpoints that another writer has overwritten.</summary>

@@ -26,6 +26,7 @@ internal sealed class OutboxDispatcher(
 
     private readonly ReceiptReporter _reporter = new(logger);
     private readonly Lock _stopLock = new();
+    private readonly TaskCompletionSource _tablesFound = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private readonly CheckpointKeeper? _checkpoints = autoResend && table.Kept is { } kept && sender is ICheckpointClient client
         ? new CheckpointKeeper(kept, table.Checkpoints, client, times, logger)
@@ -39,7 +40,10 @@ internal sealed class OutboxDispatcher(
     private bool _isPayloadTypeLogged;
     private bool _isRowSecurityChecked;
     private long _purgedAt;
-    private bool _isFailing;
+
+    /// <summary>The error that was logged last; null while the tables work.</summary>
+    private string? _error;
+
     private long _leaseCheckedAt;
     private long _failedAt;
     private long _silentAt;
@@ -95,9 +99,15 @@ internal sealed class OutboxDispatcher(
         // Polling and events are not part of a trace in which the host was started.
         Activity.Current = null;
         OutboxMetrics.StartCounters();
-        var purge = table.Kept is { } kept ? KeptEventPurge.RunAsync(kept, logger, stoppingToken) : Task.CompletedTask;
+        var purge = table.Kept is null ? Task.CompletedTask : PurgeAsync(stoppingToken);
         Task[] loops = [RunAsync(stoppingToken), OutboxMetrics.MeasureAsync(table, stoppingToken), purge];
         return Task.WhenAll(loops);
+    }
+
+    private async Task PurgeAsync(CancellationToken stopping)
+    {
+        await _tablesFound.Task.WaitAsync(stopping).ConfigureAwait(false);
+        await KeptEventPurge.RunAsync(table, usesCheckpoints: _checkpoints is not null, logger, stopping).ConfigureAwait(false);
     }
 
     private async Task RunAsync(CancellationToken stoppingToken)
@@ -106,6 +116,12 @@ internal sealed class OutboxDispatcher(
         {
             try
             {
+                if (!_tablesFound.Task.IsCompleted || _error is not null)
+                {
+                    await table.AddKeptTableAsync(stoppingToken).ConfigureAwait(false);
+                    _tablesFound.TrySetResult();
+                }
+
                 await CheckRowSecurityAsync(stoppingToken).ConfigureAwait(false);
                 await DispatchAsync(stoppingToken).ConfigureAwait(false);
                 NoteSuccess();
@@ -113,20 +129,7 @@ internal sealed class OutboxDispatcher(
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
-                if (!_isFailing && e is NotSupportedException)
-                {
-                    OutboxLog.Unsupported(logger, table.DatabaseName, e.Message);
-                }
-                else if (!_isFailing)
-                {
-                    logger.LogWarning(
-                        "Cannot use the table lesson_outbox in {Database}; will retry. {Error} (If a table does not exist, "
-                            + "restart the relay, or call LessonOutbox.CreateTableAsync in a .NET service.)",
-                        table.DatabaseName ?? "the service's database", e.Message);
-                }
-
-                _isFailing = true;
-                Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
+                NoteFailure(e);
                 if (!_isPayloadTypeLogged && e is DbException { IsTransient: false } or InvalidCastException)
                 {
                     await LogWrongPayloadTypesAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -135,6 +138,28 @@ internal sealed class OutboxDispatcher(
                 await Task.Delay(MaxPollInterval, stoppingToken).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Logs an error only if it differs from the previous error.</summary>
+    private void NoteFailure(Exception failure)
+    {
+        Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
+        if (failure.Message == _error)
+        {
+            return;
+        }
+
+        _error = failure.Message;
+        if (failure is NotSupportedException or OutboxSetupException)
+        {
+            OutboxLog.Unsupported(logger, table.DatabaseName, _error);
+            return;
+        }
+
+        logger.LogWarning(
+            "Cannot use the table lesson_outbox in {Database}; will retry. {Error} (If a table does not exist, restart the "
+                + "relay, or call LessonOutbox.CreateTableAsync in a .NET service.)",
+            table.DatabaseName ?? "the service's database", _error);
     }
 
     /// <summary>Runs only after a failure, because some drivers can work with a text column.</summary>
@@ -256,6 +281,8 @@ internal sealed class OutboxDispatcher(
     {
         if (_leasedAt is not { } at || Stopwatch.GetElapsedTime(at) >= LeaseInterval)
         {
+            // Checked with each renewal, because a migration can grant access to all tables at any time.
+            await table.PublicAccess.CloseAsync(logger, cancellation).ConfigureAwait(false);
             var now = Stopwatch.GetTimestamp();
             _leasedAt = await table.TryLeaseAsync(_owner, cancellation).ConfigureAwait(false) ? now : null;
             Volatile.Write(ref _leaseCheckedAt, Stopwatch.GetTimestamp());
@@ -276,10 +303,10 @@ internal sealed class OutboxDispatcher(
 
     private void NoteSuccess()
     {
-        if (_isFailing)
+        if (_error is not null)
         {
             logger.LogInformation("The table lesson_outbox in {Database} is available again", table.DatabaseName);
-            _isFailing = false;
+            _error = null;
         }
     }
 }
@@ -293,5 +320,5 @@ internal sealed record DispatchTimes(TimeSpan CheckpointInterval, TimeSpan Check
         new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(30));
 
     /// <summary>How long to back off from a subscription whose queue is full and not draining.</summary>
-    public TimeSpan FullQueueBackoff { get; init; } = TimeSpan.FromMinutes(5);
+    public TimeSpan FullQueueBackoff { get; init; } = TimeSpan.FromMinutes(1);
 }

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Globalization;
 using Webhook.Messages;
 
@@ -56,8 +57,23 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
                 + $"SELECT {EventColumns}, {accepted}, {sql.Now} FROM lesson_outbox WHERE {rows}{sql.LockRows}");
     }
 
-    public Task CreateAsync(CancellationToken cancellation) =>
-        database.CreateTableAsync("lesson_outbox_kept", sql => sql.CreateKeptTable, cancellation);
+    /// <exception cref="OutboxSetupException">This user can neither read nor create <c>lesson_outbox_kept</c>.</exception>
+    public async Task CreateAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await database.CreateTableAsync("lesson_outbox_kept", sql => sql.CreateKeptTable, cancellation).ConfigureAwait(false);
+        }
+        catch (DbException e) when (!e.IsTransient)
+        {
+            throw new OutboxSetupException(
+                "Events are waiting in lesson_outbox, because the table lesson_outbox_kept can be neither read nor created: "
+                    + $"{e.Message.Split('\n')[0].TrimEnd('.', '\r')}. Run samples/outbox/{database.Dialect?.Script} as the "
+                    + "database's owner, and grant this user SELECT, INSERT, UPDATE and DELETE on the table. To keep nothing, "
+                    + "and lose events in a restore, set KeepAccepted to zero, or start the relay with --keep 0.",
+                e);
+        }
+    }
 
     /// <summary>Copies kept events to the outbox.</summary>
     /// <param name="since">The earliest receipt.</param>
@@ -116,26 +132,20 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
             .ConfigureAwait(false);
     }
 
-    /// <summary>Deletes one batch of expired events.</summary>
-    /// <returns>Whether more may have expired.</returns>
-    public async Task<bool> PurgeBatchAsync(CancellationToken cancellation)
-    {
+    /// <summary>Reads one batch of the events whose receipt is before a time, oldest first.</summary>
+    public Task<List<(long Id, DateTimeOffset ReceivedAt)>> ReadExpiredAsync(
+        DateTimeOffset before, CancellationToken cancellation) =>
         // Spare rows whose copy is still unsent. The copy would otherwise look like a new event, and be kept all over again.
         // PostgreSQL could run NOT EXISTS by reading the outbox's whole backlog.
-        var ids = await database.ReadIdsAsync(
-            sql => $"SELECT id FROM lesson_outbox_kept k WHERE received_at < {sql.NowPlus(-retention)} "
+        database.ReadAsync(
+            sql => $"SELECT id, {sql.InMilliseconds("received_at")} AS received FROM lesson_outbox_kept k "
+                + $"WHERE received_at < {sql.Literal(before)} "
                 + "AND (SELECT 1 FROM lesson_outbox e WHERE e.id = k.id AND e.expires_at IS NULL) IS NULL "
                 + $"ORDER BY received_at LIMIT {OutboxDatabase.BatchSize}",
-            cancellation).ConfigureAwait(false);
-        if (ids.Count > 0)
-        {
-            await database.WriteAsync(
-                sql => sql.ForRows(ids, rows => $"DELETE FROM lesson_outbox_kept WHERE {rows}"), [], cancellation)
-                .ConfigureAwait(false);
-        }
+            [], row => (row.GetInt64(0), DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(1))), cancellation);
 
-        return ids.Count == OutboxDatabase.BatchSize;
-    }
+    public Task DeleteAsync(IEnumerable<long> ids, CancellationToken cancellation) =>
+        database.WriteAsync(sql => sql.ForRows(ids, rows => $"DELETE FROM lesson_outbox_kept WHERE {rows}"), [], cancellation);
 
     /// <summary>Copies events oldest first, in short transactions that do not hold up the service.</summary>
     private async Task<int> CopyAsync(

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Webhook.Messages;
 
 namespace Webhook.Outbox;
@@ -11,14 +12,14 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
 {
     private const int MaxPasses = 10;
 
+    private const string MySqlUnknownTable = "42S02";
+
     /// <summary>Returns the number of deleted events. A kept event and its resent copy count once.</summary>
     public async Task<int> EraseAsync(LearnerFilter learner, CancellationToken cancellation)
     {
         await database.RequireAllRowsAsync(cancellation).ConfigureAwait(false);
 
-        // Other instances may keep events even if this one does not.
-        var hasKept = keepsEvents
-            || await database.ReadIdsAsync(sql => sql.CountKeptTables, cancellation).ConfigureAwait(false) is [> 0];
+        var hasKept = await HasKeptTableAsync(cancellation).ConfigureAwait(false);
         string[] tables = hasKept ? ["lesson_outbox", "lesson_outbox_kept"] : ["lesson_outbox"];
 
         // Receipts and resends copy rows between the tables meanwhile, so only a pass that finds nothing proves success.
@@ -41,6 +42,27 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
 
         throw new InvalidOperationException(
             $"New events of this learner keep arriving in {database.Name}. Stop adding them, then erase the learner again.");
+    }
+
+    /// <summary>Other instances may keep events even if this one does not, and the reverse.</summary>
+    private async Task<bool> HasKeptTableAsync(CancellationToken cancellation)
+    {
+        var isListed = await database.ReadIdsAsync(sql => sql.CountKeptTables, cancellation).ConfigureAwait(false) is [> 0];
+        if (isListed || !keepsEvents || database.Dialect != SqlDialect.MySql)
+        {
+            return isListed;
+        }
+
+        // MySQL does not list a table to which this user has no rights. The erasure must fail then.
+        try
+        {
+            await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox_kept LIMIT 0", cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (DbException e) when (e.SqlState == MySqlUnknownTable)
+        {
+            return false;
+        }
     }
 
     /// <summary>Returns the ids of the rows that matched.</summary>

@@ -12,8 +12,6 @@ internal sealed class OutboxDatabase(Func<IConnectionScope> createScope, Connect
     /// <summary>The maximum number of rows that one transaction writes.</summary>
     public const int BatchSize = 1_000;
 
-    private SqlDialect? _dialect;
-
     public OutboxDatabase(Func<DbConnection> connect, ConnectionOpening? open = null)
         : this(() => new OwnedConnectionScope(connect), open)
     {
@@ -21,6 +19,9 @@ internal sealed class OutboxDatabase(Func<IConnectionScope> createScope, Connect
 
     /// <summary>Identifies the database in logs and metrics; null until the first connection is created.</summary>
     public string? Name { get; private set; }
+
+    /// <summary>Null until the first connection is open.</summary>
+    public SqlDialect? Dialect { get; private set; }
 
     public static DbCommand CreateCommand(
         DbConnection connection, DbTransaction? transaction, string text, IEnumerable<(string Name, object? Value)> values)
@@ -70,8 +71,8 @@ internal sealed class OutboxDatabase(Func<IConnectionScope> createScope, Connect
         var scope = createScope();
         await using var release = scope.ConfigureAwait(false);
         var connection = await OpenAsync(scope, cancellation).ConfigureAwait(false);
-        _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
-        using var command = CreateCommand(connection, null, query(_dialect), values);
+        Dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
+        using var command = CreateCommand(connection, null, query(Dialect), values);
         using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
         var rows = new List<T>();
         while (await reader.ReadAsync(cancellation).ConfigureAwait(false))
@@ -115,9 +116,9 @@ internal sealed class OutboxDatabase(Func<IConnectionScope> createScope, Connect
         var scope = createScope();
         await using var release = scope.ConfigureAwait(false);
         var connection = await OpenAsync(scope, cancellation).ConfigureAwait(false);
-        _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
+        Dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
         using var transaction = await connection.BeginTransactionAsync(cancellation).ConfigureAwait(false);
-        using var command = CreateCommand(connection, transaction, _dialect.LimitLocks(statement(_dialect)), values);
+        using var command = CreateCommand(connection, transaction, Dialect.LimitLocks(statement(Dialect)), values);
         var rows = await command.ExecuteNonQueryAsync(cancellation).ConfigureAwait(false);
         await transaction.CommitAsync(cancellation).ConfigureAwait(false);
         return rows;

@@ -38,9 +38,10 @@ internal sealed class OutboxTable
     {
         _database = database;
         Kept = keepAccepted > TimeSpan.Zero ? new KeptTable(_database, keepAccepted) : null;
-        Checkpoints = new CheckpointStore(_database);
+        Checkpoints = new CheckpointStore(_database, keepAccepted);
         Eraser = new LearnerEraser(_database, keepsEvents: Kept is not null);
         Invalid = new InvalidRows(_database);
+        PublicAccess = new PublicAccess(_database);
     }
 
     public CheckpointStore Checkpoints { get; }
@@ -49,9 +50,11 @@ internal sealed class OutboxTable
 
     public InvalidRows Invalid { get; }
 
+    public PublicAccess PublicAccess { get; }
+
     public FullQueues FullQueues { get; } = new();
 
-    /// <summary>Null unless <see cref="LessonOutboxOptions.KeepAccepted"/> is set.</summary>
+    /// <summary>Null if <see cref="LessonOutboxOptions.KeepAccepted"/> is zero.</summary>
     public KeptTable? Kept { get; }
 
     /// <inheritdoc cref="OutboxDatabase.Name"/>
@@ -88,6 +91,7 @@ internal sealed class OutboxTable
     }
 
     /// <summary>Creates the table, and the table for kept events if needed, unless they exist.</summary>
+    /// <inheritdoc cref="KeptTable.CreateAsync"/>
     public async Task CreateAsync(CancellationToken cancellation)
     {
         await _database.CreateTableAsync("lesson_outbox", sql => sql.CreateTable, cancellation).ConfigureAwait(false);
@@ -95,6 +99,20 @@ internal sealed class OutboxTable
         {
             await Kept.CreateAsync(cancellation).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Creates the table for kept events if it is needed, and is the only table that is missing.</summary>
+    /// <inheritdoc cref="KeptTable.CreateAsync"/>
+    public async Task AddKeptTableAsync(CancellationToken cancellation)
+    {
+        if (Kept is null)
+        {
+            return;
+        }
+
+        // Fails without lesson_outbox. A table in an empty database would make EF Core's EnsureCreated do nothing.
+        await _database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox WHERE id = 0", cancellation).ConfigureAwait(false);
+        await Kept.CreateAsync(cancellation).ConfigureAwait(false);
     }
 
     public Task<List<string>> DescribeWrongPayloadTypesAsync(CancellationToken cancellation) =>

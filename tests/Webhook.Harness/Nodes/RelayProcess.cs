@@ -11,11 +11,12 @@ public sealed class RelayProcess : IDisposable
     private readonly Process _process;
 
     /// <summary>Starts a relay for a node, with the node's launcher and program.</summary>
-    public RelayProcess(string database, NodeSetup node, string? key = null, string keep = "2d", bool listens = true)
+    public RelayProcess(string database, NodeSetup node, string? key = null, string? keep = null, bool listens = true)
     {
         ArgumentNullException.ThrowIfNull(node);
         string[] listen = listens ? ["--listen", $"{Http.BaseAddress}"] : [];
-        string[] words = [.. node.Launcher, .. node.Invocation, "outbox", "relay", "--keep", keep, .. listen];
+        string[] period = keep is null ? [] : ["--keep", keep];
+        string[] words = [.. node.Launcher, .. node.Invocation, "outbox", "relay", .. period, .. listen];
         _process = Process.Start(new ProcessStartInfo(words[0], words[1..])
         {
             RedirectStandardOutput = true,

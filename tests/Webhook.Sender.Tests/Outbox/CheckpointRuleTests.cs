@@ -16,7 +16,7 @@ public sealed class CheckpointRuleTests
     {
         var local = new LocalCheckpoint("lessons", Noon, Noon.AddMilliseconds(lastWritten), null);
         var cluster = new CheckpointState("epoch", new Checkpoint(local.LastWritten!.Value, "epoch"));
-        Assert.Equal(Noon.AddMilliseconds(expected), CheckpointRule.Decide(local, cluster, TimeSpan.FromDays(2), isFinal).Time);
+        Assert.Equal(Noon.AddMilliseconds(expected), CheckpointRule.Decide(local, cluster, isFinal).Time);
     }
 
     [Fact]
@@ -26,23 +26,50 @@ public sealed class CheckpointRuleTests
         var local = new LocalCheckpoint("lessons", Noon.AddHours(1), Noon.AddSeconds(-5), null);
         var restored = new CheckpointState("current", new Checkpoint(Noon.AddHours(-1), "former"));
 
-        var decision = CheckpointRule.Decide(local, restored, TimeSpan.FromDays(2), isFinal: false);
+        var decision = CheckpointRule.Decide(local, restored, isFinal: false);
 
         Assert.Equal(Noon.AddHours(-1), decision.ResendSince);
         Assert.Equal(Noon.AddMinutes(10), decision.CoveredUntil);
     }
 
     [Theory]
-    [InlineData(23.9, true)]
-    [InlineData(24.1, false)]
-    public void Incomplete_status_expires_after_24_hours(double hours, bool isIncomplete)
+    [InlineData(0, true)]
+    [InlineData(-1, false)]
+    public void Incomplete_status_lasts_until_an_earlier_backup_is_restored(int checkpointHours, bool isIncomplete)
     {
-        var local = new LocalCheckpoint("lessons", Noon.AddHours(hours), Noon, IncompleteAt: Noon);
-        var cluster = new CheckpointState("epoch", new Checkpoint(Noon, "epoch"));
+        var local = new LocalCheckpoint("lessons", Noon.AddDays(100), Noon, IncompleteAt: Noon);
+        var cluster = new CheckpointState("epoch", new Checkpoint(Noon.AddHours(checkpointHours), "epoch"));
 
-        var decision = CheckpointRule.Decide(local, cluster, TimeSpan.FromDays(2), isFinal: false);
+        Assert.Equal(isIncomplete, CheckpointRule.Decide(local, cluster, isFinal: false).IncompleteAt is not null);
+    }
 
-        Assert.Equal(isIncomplete, decision.IncompleteAt is not null);
+    [Theory]
+    [InlineData(null, false)]
+    [InlineData(-1, false)]
+    [InlineData(0, true)]
+    public void Loss_has_expired_only_if_one_of_its_events_was_purged(int? purgedSeconds, bool isExpired)
+    {
+        DateTimeOffset? purged = purgedSeconds is { } seconds ? Noon.AddSeconds(seconds) : null;
+        var local = new LocalCheckpoint("lessons", Noon.AddDays(9), Noon.AddDays(9), null, purged);
+        var restored = new CheckpointState("current", new Checkpoint(Noon, "former"));
+
+        Assert.Equal(isExpired, CheckpointRule.Decide(local, restored, isFinal: false).IsExpired);
+    }
+
+    [Theory]
+    [InlineData(null, false, -2)]
+    [InlineData(-3, false, -5)]
+    [InlineData(-31, false, -32)]
+    [InlineData(1, false, -2)]
+    [InlineData(0, true, -32)]
+    [InlineData(null, true, -32)]
+    public void Keep_period_counts_from_the_last_checkpoint_and_is_extended_by_at_most_30_days(
+        int? confirmedDays, bool isIncomplete, int expectedDays)
+    {
+        DateTimeOffset? confirmed = confirmedDays is { } days ? Noon.AddDays(days) : null;
+        var local = new LocalCheckpoint("lessons", Noon, confirmed, isIncomplete ? Noon : null);
+
+        Assert.Equal(Noon.AddDays(expectedDays), CheckpointRule.PurgeBefore(local, TimeSpan.FromDays(2)));
     }
 
     [Theory]

@@ -20,8 +20,8 @@ public sealed class ConnectionScopeTests : IDisposable
 
         await provider.GetRequiredService<LessonOutbox>().CreateTableAsync();
 
-        // One query has failed to find the table, and one transaction has created it.
-        Assert.Equal(2, _owners.Count);
+        // For each table, one query has failed to find it, and one transaction has created it.
+        Assert.Equal(4, _owners.Count);
         Assert.All(_owners, owner => Assert.Equal(ConnectionState.Closed, owner.StateAtEnd));
         Assert.All(_owners, owner => Assert.False(owner.IsConnectionDisposed));
     }

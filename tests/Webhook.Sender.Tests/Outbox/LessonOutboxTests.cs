@@ -305,16 +305,19 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
         await database.ExecuteAsync("DROP TABLE lesson_outbox");
         var statements = new ConcurrentQueue<string>();
         await using var service = await ServiceHost.StartAsync(Connect, _cluster);
+        // The dispatcher runs this query after each failure.
         await Eventually.TrueAsync(
-            () => statements.Count(sql => sql.StartsWith("ROLLBACK", StringComparison.Ordinal)) >= 3,
+            () => statements.Count(sql => sql == SqlDialect.Sqlite.FindWrongPayloadTypes) >= 3,
             "the dispatcher has failed three times");
 
         await service.Outbox.CreateTableAsync();
         await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
         await database.UntilHandedOverAsync();
 
-        await Eventually.TrueAsync(() => service.Log.Count > 1, "the recovery is logged");
-        Assert.Equal([LogLevel.Warning, LogLevel.Information], service.Log.Select(line => line.Level));
+        await Eventually.TrueAsync(
+            () => service.Log.Exists(line => line.Message.Contains("available again", StringComparison.Ordinal)),
+            "the recovery is logged");
+        Assert.Equal(LogLevel.Warning, Assert.Single(service.Log, line => line.Level != LogLevel.Information).Level);
         Assert.Contains("LessonOutbox.CreateTableAsync", service.Log[0].Message, StringComparison.Ordinal);
 
         DbConnection Connect()

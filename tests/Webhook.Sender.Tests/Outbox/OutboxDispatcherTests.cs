@@ -88,6 +88,26 @@ public sealed class OutboxDispatcherTests(ServiceDatabases databases) : IClassFi
         Assert.Equal((level, "a"), (line.Level, line.GetStructuredStateValue("Subscription")));
     }
 
+    [Fact]
+    public async Task Each_new_cause_of_an_outage_is_logged_once()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        var cause = "shutting down";
+        await using var service = await ServiceInstance.StartAsync(
+            () => Volatile.Read(ref cause) is { Length: > 0 } error ? throw new IOException(error) : database.Connect(),
+            new FakeLessonEventSender());
+        await Eventually.TrueAsync(() => service.Log.Collector.Count == 1, "the first cause is logged");
+
+        Volatile.Write(ref cause, "wrong password");
+        await Eventually.TrueAsync(() => service.Log.Collector.Count == 2, "the second cause is logged");
+        Volatile.Write(ref cause, "");
+        await Eventually.TrueAsync(() => service.Log.Collector.Count == 3, "the recovery is logged");
+
+        Assert.Equal(
+            ["shutting down", "wrong password", null],
+            service.Log.Collector.GetSnapshot().Select(line => line.GetStructuredStateValue("Error")));
+    }
+
     private async Task<ServiceInstance> StartAsync()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);

@@ -46,8 +46,8 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
     public async Task Erasure_deletes_the_learners_events_from_both_tables_and_nothing_else(string kind, bool usesSql)
     {
         var database = await databases.NewAsync(kind, Keep);
-        // Without KeepAccepted, as in a tool that does not know the service's options.
-        var outbox = new LessonOutbox(database.Connect);
+        // As in a tool that does not know the service's options.
+        var outbox = new LessonOutbox(database.Connect, new LessonOutboxOptions { KeepAccepted = TimeSpan.Zero });
         var table = new OutboxTable(database.Connect, Keep);
         await table.TryLeaseAsync("lease", default);
         var others = Others.Select(user => EventOf("other", user)).ToList();

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Webhook.Messages;
 using Webhook.Outbox;
 
@@ -18,11 +19,77 @@ public sealed class OutboxLifetimeTests(ServiceDatabases databases) : IClassFixt
         await database.InsertKeptAsync(hoursAgo: 47);
         await database.InsertKeptAsync(hoursAgo: 49);
 
-        await using var service = await ServiceHost.StartAsync(
-            database.Connect, new FakeLessonEventSender(), options => options.KeepAccepted = TimeSpan.FromDays(2));
+        await using var service = await ServiceHost.StartAsync(database.Connect, new FakeLessonEventSender());
 
         await Eventually.TrueAsync(async () => (await database.KeptIdsAsync()).Count < 2, "the service purges");
         Assert.Equal(["47-hours-old"], await database.KeptIdsAsync());
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Kept_events_outlast_an_outage_and_an_incomplete_outbox_and_only_a_real_purge_is_recorded(string kind)
+    {
+        var database = await databases.NewAsync(kind, TimeSpan.FromDays(2));
+        var table = new OutboxTable(database.Connect, TimeSpan.FromDays(2));
+        await table.TryLeaseAsync("holder", default);
+        var local = await table.Checkpoints.ReadAsync(default);
+        await table.Checkpoints.SetLastWrittenAsync(local.OutboxId, local.Now.AddHours(-60), default);
+        await database.InsertKeptAsync(hoursAgo: 107);
+        Assert.Equal(["107-hours-old"], await PurgeAsync());
+        Assert.Null((await table.Checkpoints.ReadAsync(default)).PurgedUntil);
+
+        await database.InsertKeptAsync(hoursAgo: 120);
+        Assert.Equal(["107-hours-old"], await PurgeAsync());
+
+        await table.Checkpoints.SetIncompleteAsync(local.Now, default);
+        await table.Checkpoints.SetLastWrittenAsync(local.OutboxId, local.Now, default);
+        await database.InsertKeptAsync(hoursAgo: 769);
+        Assert.Equal(["107-hours-old"], await PurgeAsync());
+        var purged = (await table.Checkpoints.ReadAsync(default)).PurgedUntil;
+        Assert.InRange(purged!.Value, local.Now.AddHours(-120.1), local.Now.AddHours(-119.9));
+
+        await table.Checkpoints.ClearIncompleteAsync(default);
+        Assert.Empty(await PurgeAsync());
+
+        async Task<List<string>> PurgeAsync()
+        {
+            await KeptEventPurge.PurgeBatchAsync(table, usesCheckpoints: true, default);
+            return await database.KeptIdsAsync();
+        }
+    }
+
+    [Theory]
+    [InlineData(true, "60-hours-old")]
+    [InlineData(false, null)]
+    public async Task Service_counts_the_period_from_its_last_checkpoint_unless_it_writes_none(bool autoResend, string? left)
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, TimeSpan.FromDays(2));
+        await new OutboxTable(database.Connect).TryLeaseAsync("holder", default);
+        var friday = DateTimeOffset.UtcNow.AddHours(-60).ToUnixTimeMilliseconds();
+        await database.ExecuteAsync($"UPDATE lesson_outbox SET subscription_id = '0123456789abcdef {friday} -' WHERE id = 0");
+        await database.InsertKeptAsync(hoursAgo: 60);
+        await database.InsertKeptAsync(hoursAgo: 109);
+        var unavailable = new RestorableCluster { IgnoresCheckpoints = true };
+
+        await using var service = await ServiceHost.StartAsync(database.Connect, unavailable, o => o.AutoResend = autoResend);
+
+        await Eventually.TrueAsync(async () => (await database.KeptIdsAsync()).Count < 2, "the service purges");
+        Assert.Equal(left, (await database.KeptIdsAsync()).SingleOrDefault());
+        unavailable.IgnoresCheckpoints = false;
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Upgraded_service_creates_the_table_for_kept_events_by_itself(string kind)
+    {
+        var database = await databases.NewAsync(kind, keepAccepted: TimeSpan.Zero);
+        await database.CommitAsync(new LessonOutbox(database.Connect), Lessons.Sample("a", "event-1"));
+
+        await using var service = await ServiceHost.StartAsync(database.Connect, new FakeLessonEventSender());
+
+        await database.UntilHandedOverAsync();
+        Assert.Equal(["event-1"], await database.KeptIdsAsync());
+        Assert.DoesNotContain(service.Log, line => line.Level >= LogLevel.Warning);
     }
 
     [Theory]
@@ -39,17 +106,17 @@ public sealed class OutboxLifetimeTests(ServiceDatabases databases) : IClassFixt
     }
 
     [Fact]
-    public void Full_queue_is_retried_every_five_minutes_and_losses_are_checked_every_ten_seconds()
+    public void Full_queue_is_retried_every_minute_and_losses_are_checked_every_ten_seconds()
     {
-        Assert.Equal(TimeSpan.FromMinutes(5), DispatchTimes.Default.FullQueueBackoff);
+        Assert.Equal(TimeSpan.FromMinutes(1), DispatchTimes.Default.FullQueueBackoff);
         Assert.Equal(TimeSpan.FromSeconds(10), DispatchTimes.Default.CheckpointInterval);
     }
 
     [Fact]
-    public void Keep_period_is_zero_by_default_and_at_most_3650_days()
+    public void Keep_period_is_two_days_by_default_and_at_most_3650_days()
     {
         var options = new LessonOutboxOptions();
-        Assert.Equal(TimeSpan.Zero, options.KeepAccepted);
+        Assert.Equal(TimeSpan.FromDays(2), options.KeepAccepted);
         options.KeepAccepted = TimeSpan.FromDays(3650);
         Assert.Throws<ArgumentOutOfRangeException>(() => options.KeepAccepted = TimeSpan.FromDays(3651));
     }

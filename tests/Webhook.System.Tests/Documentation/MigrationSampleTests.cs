@@ -1,4 +1,6 @@
+using Npgsql;
 using Webhook.Cli;
+using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Outbox;
 using Webhook.Tests.Outbox;
@@ -112,6 +114,22 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
         await RunAsync(NewDjangoProject, url);
         Assert.Equal(await ReadSampleSchemaAsync(scheme), await ReadSchemaAsync(url));
         await AssertRelayedAsync(DjangoLesson, url);
+    }
+
+    [Theory]
+    [InlineData(NewRailsProject)]
+    [InlineData(NewDjangoProject)]
+    public async Task A_migration_closes_its_tables_to_the_roles_of_a_public_API(string project)
+    {
+        await using var server = await PostgresServer.StartNewAsync();
+        var to = new NpgsqlConnectionStringBuilder(server.ConnectionString);
+        var url = $"postgres://{to.Username}:{to.Password}@127.0.0.1:{to.Port}/{to.Database}";
+        await Open(url).ExecuteAsync(PublicAccessTests.DefaultGrants);
+
+        await RunAsync(project, url);
+
+        Assert.Empty(await Open(url).KeptIdsAsync());
+        Assert.Empty(await Open(url).ReadAsync(PublicAccessTests.Grantees));
     }
 
     [Fact]

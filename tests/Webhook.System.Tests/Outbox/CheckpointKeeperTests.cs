@@ -288,12 +288,45 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
     }
 
     [Fact]
+    public async Task Loss_that_is_older_than_the_period_is_recovered_quietly_if_nothing_was_purged()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        await using var service = await StartAsync(database);
+        await SendAsync(database, service, "kept");
+        _cluster.Restore(new([], _cluster.Database.Checkpoint! with { Time = DateTimeOffset.UtcNow - (2 * Keep) }));
+        await UntilCurrentAsync();
+
+        Assert.Equal(["kept"], _cluster.Database.Events);
+        Assert.False(_cluster.Database.Checkpoint!.Incomplete);
+    }
+
+    [Fact]
+    public async Task Backup_of_an_empty_database_does_not_resolve_the_first_of_two_gaps()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        await using var service = await StartAsync(database);
+        await SendAsync(database, service, "lost");
+        _cluster.Restore(Empty);
+        await SendAsync(database, service);
+        var backup = _cluster.Database;
+        _cluster.Restore(Empty);
+        await SendAsync(database, service);
+
+        _cluster.Restore(backup);
+        await UntilCurrentAsync();
+
+        Assert.True(_cluster.Database.Checkpoint!.Incomplete);
+    }
+
+    [Fact]
     public async Task Loss_that_is_older_than_the_kept_events_is_an_error_and_is_counted()
     {
         using var counted = new Counted(OutboxMetrics.Unrecoverable);
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
         await using var service = await StartAsync(database);
-        await SendAsync(database, service, "kept");
+        await SendAsync(database, service, "kept", "purged");
+        await SetReceivedAsync(database, "purged", -1.5 * Keep);
+        await KeptEventPurge.PurgeBatchAsync(service.Table, usesCheckpoints: true, default);
         _cluster.Restore(new([], _cluster.Database.Checkpoint! with { Time = DateTimeOffset.UtcNow - (2 * Keep) }));
         await UntilCurrentAsync();
 

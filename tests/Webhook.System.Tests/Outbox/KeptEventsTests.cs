@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Logging;
 using Npgsql;
+using Webhook.Harness.Databases;
 using Webhook.Messages;
 using Webhook.Outbox;
 
@@ -149,11 +150,10 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
     public async Task Expired_events_are_purged_but_not_while_their_copy_is_unsent(string kind)
     {
         var database = await databases.NewAsync(kind, Keep);
-        var kept = new OutboxTable(database.Connect, Keep).Kept!;
         await SendAsync(database, _cluster, Lessons.Sample("resent", "resent"), Lessons.Sample("customer-1", "expired"));
         await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {Literal(kind, Yesterday.AddDays(-1.01))}");
         await OutboxOf(database).ResendAsync(DateTimeOffset.MinValue, ["resent"]);
-        await kept.PurgeBatchAsync(CancellationToken.None);
+        await PurgeAsync(database, Keep);
         Assert.Equal(["resent"], await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept"));
 
         await SendAsync(database, _cluster, Lessons.Sample("customer-1", "young"));
@@ -180,7 +180,7 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         Assert.Equal(20, await outbox.ResendAsync(Yesterday).WaitAsync(timeout));
         await SendAsync(database, _cluster).WaitAsync(timeout);
         await database.ExecuteAsync("UPDATE lesson_outbox_kept SET received_at = '2000-01-01 00:00:00'");
-        await new OutboxTable(database.Connect, Keep).Kept!.PurgeBatchAsync(CancellationToken.None).WaitAsync(timeout);
+        await PurgeAsync(database, Keep).WaitAsync(timeout);
         Assert.Empty(await ReadKeptAsync(database));
     }
 
@@ -310,7 +310,7 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         await SendAsync(database, _cluster, Enumerable.Range(0, 200).Select(i => Lessons.Sample($"customer-{i % 20}", $"event-{i}")));
         Assert.Equal(200, await OutboxOf(database).ResendAsync(Yesterday));
         await SendAsync(database, _cluster);
-        Assert.True(await new OutboxTable(database.Connect, TimeSpan.FromDays(1)).Kept!.PurgeBatchAsync(CancellationToken.None));
+        Assert.True(await PurgeAsync(database, TimeSpan.FromDays(1)));
 
         // A session publishes its statistics when it ends.
         await Eventually.TrueAsync(
@@ -349,7 +349,9 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
             services.AddLessonOutbox(database.Connect, options => options.KeepAccepted = Keep);
         }
 
-        await using var provider = services.AddLessonOutbox((await databases.NewAsync(ServiceDatabases.Sqlite)).Connect).BuildServiceProvider();
+        var keepsNothing = await databases.NewAsync(ServiceDatabases.Sqlite);
+        services.AddLessonOutbox(keepsNothing.Connect, options => options.KeepAccepted = TimeSpan.Zero);
+        await using var provider = services.BuildServiceProvider();
         var (outbox, log) = (provider.GetRequiredService<LessonOutbox>(), provider.GetFakeLogCollector());
         Assert.Equal(2, await outbox.ResendAsync(Yesterday));
         Assert.DoesNotContain(log.GetSnapshot(), line => line.Level == LogLevel.Warning);
@@ -359,11 +361,12 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task Without_the_option_there_is_no_second_table_and_resending_is_an_error()
+    public async Task With_a_period_of_zero_there_is_no_second_table_and_resending_is_an_error()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite);
         Assert.Empty(await database.ReadAsync("SELECT name FROM sqlite_master WHERE name = 'lesson_outbox_kept'"));
-        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => new LessonOutbox(database.Connect).ResendAsync(Yesterday));
+        var outbox = new LessonOutbox(database.Connect, new LessonOutboxOptions { KeepAccepted = TimeSpan.Zero });
+        var error = await Assert.ThrowsAsync<InvalidOperationException>(() => outbox.ResendAsync(Yesterday));
         Assert.Contains("KeepAccepted", error.Message, StringComparison.Ordinal);
         Assert.Throws<ArgumentOutOfRangeException>(() => new LessonOutboxOptions { KeepAccepted = -Keep });
         Assert.Throws<ArgumentOutOfRangeException>(() => new LessonOutboxOptions { KeepAccepted = TimeSpan.MaxValue });
@@ -371,20 +374,30 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
 
     [Fact]
     [Trait("Category", "Gate")]
-    public async Task Events_stay_in_the_outbox_while_the_second_table_is_missing()
+    public async Task Service_that_may_not_create_the_second_table_starts_and_commits_while_its_events_wait()
     {
-        var database = await databases.NewAsync(ServiceDatabases.Sqlite);
-        await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
-        await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
-        await Eventually.TrueAsync(
-            () => service.Log.Collector.GetSnapshot().Any(
-                line => line.Message.Contains("CreateTableAsync", StringComparison.Ordinal)
-                    && line.Message.Contains("lesson_outbox_kept", StringComparison.Ordinal)),
-            "the log names the table and the fix");
+        await using var server = await PostgresServer.StartNewAsync();
+        var owner = new ServiceDatabase(() => new NpgsqlConnection(server.ConnectionString));
+        var database = new ServiceDatabase(() => new NpgsqlConnection($"{server.ConnectionString};Username=app;Password=app"));
+        await new OutboxTable(owner.Connect).CreateAsync(default);
+        await owner.ExecuteAsync("CREATE ROLE app LOGIN PASSWORD 'app'; GRANT ALL ON lesson_outbox TO app");
+
+        await using var service = await ServiceHost.StartAsync(database.Connect, _cluster);
         await service.Outbox.CreateTableAsync();
+        await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
+
+        await Eventually.TrueAsync(() => service.Log.Count > 0, "the error is logged");
+        Assert.Equal(LogLevel.Error, Assert.Single(service.Log).Level);
+        Assert.Matches("lesson_outbox_kept.*postgresql.sql.*KeepAccepted", service.Log[0].Message);
+        Assert.Empty(_cluster.Rendered);
+        await owner.ExecuteAsync(Repository.Read("docs", "samples", "outbox", "postgresql.sql"));
+        await owner.ExecuteAsync("GRANT SELECT, INSERT, UPDATE, DELETE ON lesson_outbox_kept TO app");
         await database.UntilHandedOverAsync();
         Assert.Single(await ReadKeptAsync(database));
     }
+
+    private static Task<bool> PurgeAsync(ServiceDatabase database, TimeSpan keep) =>
+        KeptEventPurge.PurgeBatchAsync(new OutboxTable(database.Connect, keep), usesCheckpoints: true, default);
 
     private static LessonOutbox OutboxOf(ServiceDatabase database) => new(database.Connect, new LessonOutboxOptions { KeepAccepted = Keep });
 

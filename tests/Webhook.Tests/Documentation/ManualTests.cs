@@ -140,7 +140,9 @@ public sealed partial class ManualTests
         Assert.Equal(Schema(SqlDialect.Sqlite), Read("sqlite.sql"));
         Assert.Equal(Schema(SqlDialect.MySql), Read("mysql.sql"));
 
-        static string Schema(SqlDialect sql) => $"{sql.CreateTable}\n\n-- Only needed with KeepAccepted.\n{sql.CreateKeptTable}";
+        static string Schema(SqlDialect sql) => $"{sql.CreateTable}\n\n"
+            + "-- Holds accepted events, so that the outbox can resend them after a restore of the cluster.\n"
+            + sql.CreateKeptTable;
 
         static string Read(string file) => Repository.Read("docs", "samples", "outbox", file).TrimEnd();
     }

@@ -8,9 +8,7 @@ var database = builder.Configuration.GetConnectionString("Lessons")!;
 
 var webhooks = builder.Configuration.GetRequiredSection("Webhooks").Get<LessonEventSenderOptions>()!;
 builder.Services.AddLessonEventSender(webhooks);
-builder.Services.AddLessonOutbox(
-    () => new SqliteConnection(database),
-    options => options.KeepAccepted = TimeSpan.FromDays(2));
+builder.Services.AddLessonOutbox(() => new SqliteConnection(database));
 
 var app = builder.Build();
 var outbox = app.Services.GetRequiredService<LessonOutbox>();

@@ -94,6 +94,10 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
             await _table.CreateAsync(stopping);
             return null;
         }
+        catch (OutboxSetupException e)
+        {
+            return e.Message;
+        }
         catch (Exception e)
         {
             stopping.ThrowIfCancellationRequested();

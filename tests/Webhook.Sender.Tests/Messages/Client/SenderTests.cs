@@ -122,6 +122,22 @@ public abstract class SenderTests(SenderTransport transport)
     }
 
     [Fact]
+    public async Task An_outbox_row_does_not_wait_in_the_sender_for_over_a_minute()
+    {
+        await using var node = await StartNodeAsync(e =>
+            new Rejected(e.SubscriptionId, e.EventId, RejectReason.OutboxFull, null, "Later.")
+            {
+                RetryAfter = TimeSpan.FromMinutes(3),
+            });
+        await using var sender = Connect(node.Port);
+        var row = LessonPayload.ToRendered(Lessons.Sample(Id, "event-1")).AsOutboxRow(_ => { });
+
+        var receipt = await sender.SendAsync(row).WaitAsync(WaitTimeout);
+
+        Assert.Equal(RejectReason.OutboxFull, Assert.IsType<Rejected>(receipt).Reason);
+    }
+
+    [Fact]
     public async Task Concurrent_events_are_batched_and_each_gets_a_receipt()
     {
         var batches = new ConcurrentQueue<EventBatch>();

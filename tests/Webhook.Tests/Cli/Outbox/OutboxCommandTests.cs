@@ -14,7 +14,6 @@ public sealed class OutboxCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("relay", "--keep 2d")]
     [InlineData("relay --keep 48", "unit")]
     [InlineData("relay --keep 9999d", "3650")]
     [InlineData("relay --keep 2d --listen 8090", "--listen")]

@@ -33,7 +33,8 @@ x-node-environment: &node-environment
   Webhook__Cluster__SeedNodes__1: akka.tcp://webhook@node-2:4053
   Webhook__Cluster__SeedNodes__2: akka.tcp://webhook@node-3:4053
   Webhook__Persistence__Provider: PostgreSQL.15
-  Webhook__Persistence__ConnectionString: Host=postgres;Database=webhook;Username=webhook;Password=${POSTGRES_PASSWORD:?set it in docker/.env}
+  # For trials only: this database has no certificate. In production, remove SSL Mode, so that nodes verify the server.
+  Webhook__Persistence__ConnectionString: Host=postgres;Database=webhook;Username=webhook;SSL Mode=Disable;Password=${POSTGRES_PASSWORD:?set it in docker/.env}
   # For trials only: a copy of the database can decrypt its secrets. In production, set Secrets:CertificatePath.
   Webhook__Secrets__AllowUnencryptedKeys: "true"
   Webhook__ApiKeys__0__Name: operations

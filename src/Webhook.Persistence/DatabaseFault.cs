@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
@@ -32,7 +31,7 @@ public static class DatabaseFault
     {
         for (var e = failure; e is not null; e = GetInner(e))
         {
-            if (TryDescribe(e) is { } text)
+            if ((DatabaseTls.Describe(e) ?? TryDescribe(e)) is { } text)
             {
                 return text;
             }
@@ -84,9 +83,6 @@ public static class DatabaseFault
                 "the synchronous standby did not confirm a commit; start the standby, or correct synchronous_standby_names",
             WriteGateException held => held.Reason,
             SqliteException error => $"{DescribeSqlite(error)} (SQLite error {error.SqliteErrorCode})",
-            MySqlException { InnerException: AuthenticationException handshake } => DescribeTls(handshake),
-            NpgsqlException { InnerException: FileNotFoundException or DirectoryNotFoundException or CryptographicException } =>
-                "TLS handshake failed: cannot read a certificate; check Root Certificate, SSL Certificate and SSL Key",
             MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => DescribeMySqlConnection(
                 unreachable.Message),
             MySqlException { ErrorCode: MySqlErrorCode.UnknownError } error
@@ -107,17 +103,10 @@ public static class DatabaseFault
                 "the server or a proxy closed the connection; see its log, and check whether this machine is overloaded",
             SocketException unreachable =>
                 $"cannot connect to the server ({unreachable.SocketErrorCode}); check Host, Port and any firewall",
-            AuthenticationException handshake => DescribeTls(handshake),
+            AuthenticationException => "TLS handshake failed; check SSL Mode and the server's certificate",
             TimeoutException or OperationCanceledException => "timed out waiting for the server",
             _ => null,
         };
-
-    /// <summary>The drivers' own checks do not say which test the certificate failed.</summary>
-    private static string DescribeTls(AuthenticationException failure) =>
-        failure.GetBaseException() is ServerCertificateException refused
-            ? $"TLS handshake failed: {refused.Reason}; check SSL CA and Server in the connection string"
-            : "TLS handshake failed; check SSL Mode, and that the server's certificate has this host name, has not expired, and "
-                + "is from a root CA in the CA file, or otherwise from a CA that this machine trusts";
 
     private static string DescribePostgreSql(PostgresException error) =>
         error.SqlState switch
@@ -221,6 +210,6 @@ public static class DatabaseFault
         : message.Contains("exhausted", StringComparison.Ordinal)
             ? "the connection pool is exhausted; raise Maximum Pool Size if the server allows more connections"
         : message.Contains("suitable host", StringComparison.Ordinal) ? NoPrimary
-        : message.Contains("SSL", StringComparison.Ordinal) ? "the server does not support TLS; check SSL Mode"
+        : message.Contains("SSL", StringComparison.Ordinal) ? "TLS handshake failed; check SSL Mode"
         : null;
 }

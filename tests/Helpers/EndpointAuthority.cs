@@ -39,10 +39,12 @@ internal sealed class EndpointAuthority : IDisposable
     /// <param name="expired">Which of the two.</param>
     /// <param name="named">Where the certificate says that its issuer's can be fetched, and whether it was revoked; null for nowhere.</param>
     /// <param name="host">The DNS name that the certificate covers, next to 127.0.0.1.</param>
-    public X509Certificate2 Issue(bool expired = false, Uri? named = null, string host = "localhost")
+    /// <param name="alias">A second host name.</param>
+    public X509Certificate2 Issue(bool expired = false, Uri? named = null, string host = "localhost", string? alias = null)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        using var issued = Issue(new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256), expired, named, host);
+        var request = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256);
+        using var issued = Issue(request, expired, named, host, alias);
         return issued.CopyWithPrivateKey(key);
     }
 
@@ -56,11 +58,17 @@ internal sealed class EndpointAuthority : IDisposable
 
     public void Dispose() => _certificate.Dispose();
 
-    private X509Certificate2 Issue(CertificateRequest request, bool expired, Uri? named, string host = "localhost")
+    private X509Certificate2 Issue(
+        CertificateRequest request, bool expired, Uri? named, string host = "localhost", string? alias = null)
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         names.AddDnsName(host);
+        if (alias is not null)
+        {
+            names.AddDnsName(alias);
+        }
+
         request.CertificateExtensions.Add(names.Build());
         if (named is not null)
         {

@@ -32,6 +32,9 @@ internal sealed partial class DatabaseUrl
 
     private bool IsMySql => Provider == DatabaseProvider.MySql;
 
+    private bool IsRemote =>
+        DatabaseEngine.Get(Provider).IsRemote(new DbConnectionStringBuilder { ["Host"] = Get("Host") }.ConnectionString);
+
     private string CaKeyword => IsMySql ? "SslCa" : "Root Certificate";
 
     private string CertificateKeyword => IsMySql ? "SslCert" : "SSL Certificate";
@@ -266,7 +269,7 @@ internal sealed partial class DatabaseUrl
         }
         else if (!string.IsNullOrEmpty(authority) && Get(SslMode) is not ("VerifyFull" or "Disable" or "Disabled"))
         {
-            Set(SslMode, "VerifyCA");
+            Set(SslMode, Get(SslMode) is null && IsRemote ? "VerifyFull" : "VerifyCA");
         }
         else if (Get(SslMode) == "Require" && hasDefaultCaFile)
         {

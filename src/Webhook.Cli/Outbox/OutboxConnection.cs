@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Data.Common;
-using System.Security.Authentication;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
@@ -31,6 +30,8 @@ internal sealed class OutboxConnection(
     };
 
     public SqlDialect Dialect => dialect;
+
+    private bool IsUrl { get; init; }
 
     /// <summary>Includes the kind of database, which is only inferred from a connection string's keywords.</summary>
     public string Description => $"{kind} {engine.DescribeLocation(connectionString)}";
@@ -63,7 +64,9 @@ internal sealed class OutboxConnection(
                 return ForMySql(settings.ConnectionString, isUrl: url is not null);
             }
 
-            return settings.ContainsKey("Host") ? ForPostgreSql(settings.ConnectionString) : ForSqlite(settings.ConnectionString);
+            return settings.ContainsKey("Host")
+                ? ForPostgreSql(settings.ConnectionString, isUrl: url is not null)
+                : ForSqlite(settings.ConnectionString);
         }
         catch (Exception e) when (e is ArgumentException or FormatException or InvalidOperationException or OverflowException)
         {
@@ -73,6 +76,9 @@ internal sealed class OutboxConnection(
     }
 
     public DbConnection Create() => connect(connectionString);
+
+    /// <inheritdoc cref="DatabaseTls.FindFaultAsync"/>
+    public Task<string?> FindTlsFaultAsync() => DatabaseTls.FindFaultAsync(engine, connectionString, connect, IsUrl);
 
     public OutboxTable CreateTable(TimeSpan keep, ILogger log)
     {
@@ -95,23 +101,21 @@ internal sealed class OutboxConnection(
     public static string QuoteDriver(Exception failure) => string.Join(
         ". ", new[] { failure, failure.GetBaseException() }.Select(e => e.Message.Split('\n')[0].TrimEnd('.', '\r')).Distinct());
 
-    private static string Explain(Exception failure) => failure switch
+    private string Explain(Exception failure) => failure switch
     {
         _ when DatabaseFault.IsRefusedWithoutTls(failure) => DatabaseFault.Describe(failure),
-        NpgsqlException { InnerException: AuthenticationException } =>
-            "TLS handshake failed; check that the server's certificate has this host name, has not expired, and is from the "
-                + "CA in sslrootcert, or otherwise from a CA that this machine trusts",
+        _ when DatabaseTls.Describe(failure, IsUrl) is { } fault => fault,
         // A PostgreSQL server waits for the client's greeting, and a MySQL client for the server's.
         MySqlException when failure.Message.Contains("Connect Timeout", StringComparison.Ordinal) =>
             $"{QuoteDriver(failure)}. If this is a PostgreSQL server, use a postgres:// URL, or Host= instead of Server=",
         _ => QuoteDriver(failure),
     };
 
-    private static OutboxConnection ForPostgreSql(string connectionString)
+    private static OutboxConnection ForPostgreSql(string connectionString, bool isUrl)
     {
         var engine = DatabaseEngine.Get(DatabaseProvider.PostgreSql);
         var settings = engine.ApplySharedDefaults($"{Lifetime};{connectionString}");
-        return new("PostgreSQL", engine, SqlDialect.PostgreSql, settings, text => new NpgsqlConnection(text));
+        return new("PostgreSQL", engine, SqlDialect.PostgreSql, settings, text => new NpgsqlConnection(text)) { IsUrl = isUrl };
     }
 
     private static OutboxConnection ForMySql(string connectionString, bool isUrl)
@@ -120,7 +124,10 @@ internal sealed class OutboxConnection(
         var (settings, validate) = MySqlCaFile.Extract(engine.ApplySharedDefaults($"{Lifetime};{connectionString}"), isUrl);
         return new(
             "MySQL", engine, SqlDialect.MySql, settings,
-            text => new MySqlConnection(text) { RemoteCertificateValidationCallback = validate });
+            text => new MySqlConnection(text) { RemoteCertificateValidationCallback = validate })
+        {
+            IsUrl = isUrl,
+        };
     }
 
     /// <summary>A mistyped path must not create an empty database, and a pool would keep reading a replaced file.</summary>

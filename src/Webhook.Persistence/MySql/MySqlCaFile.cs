@@ -18,13 +18,21 @@ public static class MySqlCaFile
     private static readonly ConcurrentDictionary<string, (string, RemoteCertificateValidationCallback?)> Cache = new();
 
     /// <summary>Returns a connection string that must only be used with the callback, which is null without a CA file.</summary>
-    /// <param name="connectionString">The configured connection string.</param>
+    /// <param name="connectionString">The connection string, with the shared defaults.</param>
     /// <param name="isStrict">
     /// Whether to refuse expired certificates, and the machine's CAs even with <c>VerifyFull</c>. The driver accepts both.
     /// </param>
     public static (string Text, RemoteCertificateValidationCallback? Validate) Extract(string connectionString, bool isStrict)
     {
         var settings = new MySqlConnectionStringBuilder(connectionString);
+        if (IsOnlyOption(settings))
+        {
+            // Only a mode that the operator has named keeps the driver's weaker meaning.
+            isStrict = true;
+            settings.SslMode = MySqlSslMode.VerifyFull;
+            settings = MySqlConnections.ApplySharedDefaults(settings.ConnectionString);
+        }
+
         if (settings is not { SslMode: >= MySqlSslMode.VerifyCA, SslCa: [_, ..] path, Server: not ['/', ..] })
         {
             return (connectionString, null);
@@ -58,6 +66,10 @@ public static class MySqlCaFile
             return BuildChain(chain, server, Read(path)) ? true : throw CreateFailure(chain);
         }
     }
+
+    /// <summary>Whether the settings name a CA file, but no mode.</summary>
+    internal static bool IsOnlyOption(MySqlConnectionStringBuilder settings) =>
+        settings.SslCa.Length > 0 && !settings.ContainsKey("SSL Mode");
 
     /// <summary>Call this on a node's connection once its host is selected. Ignores other drivers' connections.</summary>
     internal static void Apply(DbConnection connection)
@@ -106,7 +118,7 @@ public static class MySqlCaFile
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new ServerCertificateException("cannot read a certificate from the CA file", path);
+            throw new ServerCertificateException("cannot read a certificate from the CA file");
         }
     }
 
@@ -125,9 +137,4 @@ public static class MySqlCaFile
 
 /// <summary>The server's certificate was refused.</summary>
 /// <param name="reason">A description in the form of <see cref="DatabaseFault.Describe"/>.</param>
-/// <param name="path">The file that the description ends with, which only the message names.</param>
-internal sealed class ServerCertificateException(string reason, string? path = null)
-    : AuthenticationException($"{char.ToUpperInvariant(reason[0])}{reason[1..]}{(path is null ? "" : $" {path}")}.")
-{
-    public string Reason { get; } = reason;
-}
+internal sealed class ServerCertificateException(string reason) : AuthenticationException(reason);

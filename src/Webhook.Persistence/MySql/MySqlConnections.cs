@@ -67,6 +67,16 @@ internal sealed class MySqlConnections : ConnectionInterceptor
             SetDefault(settings, "Load Balance", MySqlLoadBalance.FailOver);
         }
 
+        // With a remote server and a CA file, the mode stays unset, which tells MySqlCaFile to be strict.
+        if (!IsRemote(settings))
+        {
+            SetDefault(settings, "SSL Mode", MySqlSslMode.Preferred);
+        }
+        else if (settings.SslCa.Length == 0)
+        {
+            SetDefault(settings, "SSL Mode", MySqlSslMode.VerifyFull);
+        }
+
         if (settings.SslMode == MySqlSslMode.VerifyFull)
         {
             // AiaDownloadLimit=0 blocks revocation lists, so the check would fail for every public certificate.

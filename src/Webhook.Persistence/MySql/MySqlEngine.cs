@@ -77,7 +77,8 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
     public override bool IsRemote(string connectionString) => MySqlConnections.IsRemote(new(connectionString));
 
     public override (string Hosts, string Fix)? FindUnverifiedHosts(string connectionString) =>
-        new MySqlConnectionStringBuilder(connectionString) is { SslMode: < MySqlSslMode.VerifyCA } settings
+        MySqlConnections.ApplySharedDefaults(connectionString) is { SslMode: < MySqlSslMode.VerifyCA } settings
+        && !MySqlCaFile.IsOnlyOption(settings)
             ? (settings.Server, "SSL Mode=VerifyFull (and SSL CA=PATH for a private CA)")
             : null;
 

@@ -64,6 +64,11 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
         SetDefault(settings, "No Reset On Close", true);
         // Npgsql would try Kerberos first and print an error if that library is missing, as it is in the container image.
         SetDefault(settings, "GSS Encryption Mode", GssEncryptionMode.Disable);
+        if (HostList.HasRemote(settings.Host))
+        {
+            SetDefault(settings, "SSL Mode", SslMode.VerifyFull);
+        }
+
         if (settings.Host?.Contains(',', StringComparison.Ordinal) == true)
         {
             // For ReadOnlyDatabase, which leaves the choice of the host to Npgsql.

@@ -92,7 +92,7 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
         HostList.HasRemote(new NpgsqlConnectionStringBuilder(connectionString).Host);
 
     public override (string Hosts, string Fix)? FindUnverifiedHosts(string connectionString) =>
-        new NpgsqlConnectionStringBuilder(connectionString) is { SslMode: < SslMode.VerifyCA } settings
+        PostgreSqlConnections.ApplySharedDefaults(connectionString) is { SslMode: < SslMode.VerifyCA } settings
             ? (settings.Host!, "SSL Mode=VerifyFull (and Root Certificate=PATH for a private CA)")
             : null;
 

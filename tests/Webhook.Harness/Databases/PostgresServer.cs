@@ -58,6 +58,12 @@ public sealed class PostgresServer : IReplicatedServer
             Password = Convert.ToHexString(RandomNumberGenerator.GetBytes(16)),
             Database = Name,
         };
+        if (!IPAddress.IsLoopback(address))
+        {
+            // This server has no certificate, and nodes verify a remote server unless a mode is named.
+            connection.SslMode = SslMode.Prefer;
+        }
+
         var server = new PostgresServer(binaries, Directory.CreateTempSubdirectory("webhook-postgres-").FullName, connection);
         try
         {
@@ -73,8 +79,9 @@ public sealed class PostgresServer : IReplicatedServer
     }
 
     /// <summary>Starts the server on its data folder and waits until it answers.</summary>
+    /// <param name="settings">Overrides for this run, as <c>name=value</c>.</param>
     /// <exception cref="TimeoutException">It did not answer within 60 s.</exception>
-    public async Task StartAsync()
+    public async Task StartAsync(params string[] settings)
     {
         string[] words =
         [
@@ -82,6 +89,7 @@ public sealed class PostgresServer : IReplicatedServer
             "-c", $"listen_addresses={_connection.Host}", "-c", "unix_socket_directories=", "-c", "fsync=on",
             // Tests share a server, and each node has a pool of its own.
             "-c", "max_connections=500",
+            .. settings.Select(setting => $"--{setting}"),
         ];
         _process?.Dispose();
         _process = Process.Start(new ProcessStartInfo(words[0], words[1..])
@@ -107,6 +115,21 @@ public sealed class PostgresServer : IReplicatedServer
         await File.AppendAllTextAsync(Path.Combine(DataFolder, "postgresql.conf"), "\nssl = on\n");
         await ToolRun.OfAsync("chmod", "600", Path.Combine(DataFolder, "server.key"));
         await ServiceUser.OwnAsync(DataFolder);
+        await StartAsync();
+    }
+
+    /// <summary>Moves the data into a new folder with <c>pg_upgrade</c>, and restarts the same version.</summary>
+    public async Task UpgradeAsync()
+    {
+        await StopAsync();
+        var old = Path.Combine(_folder, "old");
+        Directory.Move(DataFolder, old);
+        await CreateAsync();
+        await ToolRun.OfAsync(
+            [
+                .. ServiceUser.Launcher, "env", "-C", _folder, $"PGPASSWORD={_connection.Password}",
+                Path.Combine(_binaries, "pg_upgrade"), "-b", _binaries, "-d", old, "-D", DataFolder, "-U", Name, "--no-sync",
+            ]);
         await StartAsync();
     }
 

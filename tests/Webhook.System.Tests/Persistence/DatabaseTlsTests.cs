@@ -175,11 +175,95 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
         Assert.Matches(connects ? "^$" : "ScramSHA256", error ?? "");
     }
 
+    [Theory]
+    [InlineData(DatabaseProvider.PostgreSql, "Root Certificate", "Require", "sslrootcert")]
+    [InlineData(DatabaseProvider.MySql, "SSL CA", "Required", "ssl-ca")]
+    public async Task Remote_server_is_verified_by_default_and_the_error_gives_the_line_to_add(
+        string provider, string keyword, string mode, string parameter)
+    {
+        await StartAsync(provider);
+        var caFile = Save("ca.pem", _root.Pem);
+
+        Assert.Matches($"add {keyword}=.*SSL Mode={mode} ", await MigrateRemoteAsync("db", ""));
+        Assert.Null(await MigrateRemoteAsync("db", $"{keyword}={caFile}"));
+        Assert.Matches("TLS.*host name", await MigrateRemoteAsync("other", $"{keyword}={caFile}"));
+        Assert.Null(await MigrateRemoteAsync("other", $"SSL Mode={mode}"));
+
+        Assert.Matches($"add {parameter}=", await RunRemoteAsync("outbox", "erase", "--id=1", "--yes", Url("db", "")));
+        Assert.Null(await RunRemoteAsync("outbox", "erase", "--id=1", "--yes", Url("db", $"{parameter}={caFile}")));
+    }
+
+    [Theory]
+    [InlineData(DatabaseProvider.PostgreSql, "Root Certificate")]
+    [InlineData(DatabaseProvider.MySql, "SSL CA")]
+    public async Task Install_finds_a_standby_that_cannot_be_verified_but_ignores_a_relays_other_faults(
+        string provider, string keyword)
+    {
+        await StartAsync(provider);
+        var caFile = Save("ca.pem", _root.Pem);
+        string[] relay = ["install-step", "check-relay", "outbox", "relay", "--keep", "2d"];
+
+        Assert.Matches("on other: TLS", await RunRemoteAsync([.. relay, Url("db,other", $"sslrootcert={caFile}")]));
+        Assert.Matches("on other: TLS", await RunRemoteAsync(
+            ["install-step", "check-settings", .. RemoteSettings("db,other", $"{keyword}={caFile}")]));
+        _password = "wrong";
+        Assert.Null(await RunRemoteAsync([.. relay, Url("db", $"sslrootcert={caFile}")]));
+    }
+
+    [Theory]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task Remote_server_without_TLS_needs_a_named_mode(string provider)
+    {
+        _database = await EmptyDatabase.CreateOnServerAsync(provider);
+        var mode = IsMySql ? "SSL Mode=Disabled" : "SSL Mode=Disable";
+
+        // Unlike MariaDB, MySQL generates a certificate.
+        var expected = IsMySql && !MySqlServer.IsMariaDb ? "TLS handshake failed" : $"does not support TLS.*{mode} ";
+        Assert.Matches(expected, await MigrateRemoteAsync("db", ""));
+        Assert.Null(await MigrateRemoteAsync("db", IsMySql ? $"{mode};Allow Public Key Retrieval=true" : mode));
+    }
+
+    [Fact]
+    public async Task MySQL_CA_file_without_a_mode_does_not_excuse_an_expired_certificate()
+    {
+        await StartAsync(DatabaseProvider.MySql, Certificate.Expired);
+
+        Assert.Matches("NotTimeValid", await MigrateRemoteAsync("db", $"SSL CA={Save("ca.pem", _root.Pem)}"));
+    }
+
+    private Task<string?> MigrateRemoteAsync(string hosts, string options) =>
+        RunRemoteAsync(["database", "migrate", .. RemoteSettings(hosts, options)]);
+
+    private string[] RemoteSettings(string hosts, string options) =>
+    [
+        $"--Webhook:Persistence:Provider={_database.Provider}",
+        $"--Webhook:Persistence:ConnectionString={_database.ConnectionString};{(IsMySql ? "Server" : "Host")}={hosts};{options}",
+        "--Webhook:Secrets:AllowUnencryptedKeys=true",
+    ];
+
+    private string Url(string hosts, string query) =>
+        $"--database={(IsMySql ? "mysql" : "postgres")}://webhook:{_password}@{hosts}/webhook?port={_port}&{query}";
+
+    /// <summary>Runs the program with its own hosts file, in which two remote names lead to the test's server.</summary>
+    private async Task<string?> RunRemoteAsync(params string[] arguments)
+    {
+        var hosts = Save("hosts", $"{OwnName} localhost db other {Dns.GetHostName()}\n");
+        var (code, _, error) = await CommandRunner.RunProgramAsync(
+            "unshare", _folder.Path,
+            [
+                "--mount", "sh", "-c", "mount --bind $0 /etc/hosts && exec \"$@\"", hosts,
+                "dotnet", typeof(Node).Assembly.Location, .. arguments,
+            ]);
+        return code == 0 ? null : error;
+    }
+
     /// <summary>Like a public certificate, the server's has an intermediate CA and names a revocation list.</summary>
     private async Task StartAsync(string provider, Certificate kind = default, string authentication = "scram-sha-256")
     {
         using var intermediate = new EndpointAuthority(_root);
-        using var certificate = intermediate.Issue(kind == Certificate.Expired, new Uri($"http://{OwnName}:{Ports.Free()}/"));
+        using var certificate = intermediate.Issue(
+            kind == Certificate.Expired, new Uri($"http://{OwnName}:{Ports.Free()}/"), "localhost", "db");
         var chain = $"{certificate.ExportCertificatePem()}\n{intermediate.Pem}";
         if (kind == Certificate.Forged)
         {

@@ -329,13 +329,14 @@ public sealed class OptionsTests
         StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("PostgreSQL.15", "Host=db;Database=webhook", true)]
+    [InlineData("PostgreSQL.15", "Host=db;Database=webhook", false)]
     [InlineData("PostgreSQL.15", "Host=db;Database=webhook;SSL Mode=Require", true)]
     [InlineData("PostgreSQL.15", "Host=db;Database=webhook;SSL Mode=VerifyFull", false)]
     [InlineData("PostgreSQL.15", "Host=localhost:5433,127.0.0.1;Database=webhook", false)]
-    [InlineData("PostgreSQL.15", "Host=localhost,db:5433;Database=webhook", true)]
+    [InlineData("PostgreSQL.15", "Host=localhost,db:5433;Database=webhook;SSL Mode=Prefer", true)]
     [InlineData("PostgreSQL.15", "Host=/var/run/postgresql;Database=webhook", false)]
-    [InlineData("MySql.8.0", "Server=db;Database=webhook", true)]
+    [InlineData("MySql.8.0", "Server=db;Database=webhook;SSL Mode=Required", true)]
+    [InlineData("MySql.8.0", "Server=db;Database=webhook;SSL CA=ca.pem", false)]
     [InlineData("MySql.8.0", "Server=db;Database=webhook;SSL Mode=VerifyCA", false)]
     public void Remote_database_without_certificate_verification_causes_a_warning(string provider, string text, bool isTold)
     {

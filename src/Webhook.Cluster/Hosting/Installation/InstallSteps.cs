@@ -48,6 +48,9 @@ internal static class InstallSteps
             case ["check-settings", .. var settings]:
                 await RestartCheck.RunAsync(settings, Console.Out);
                 break;
+            case ["check-relay", .. var arguments]:
+                await RelayCheck.RunAsync(arguments);
+                break;
             default:
                 throw new InvalidSettingsException($"Only the install script uses {Command}. Run webhook/install --help.");
         }

@@ -49,7 +49,7 @@ public sealed class DatabaseUrlTests
     [InlineData("ssl-mode=REQUIRED", SslMode.Require, MySqlSslMode.Required)]
     [InlineData("sslmode=verify-ca", SslMode.VerifyCA, MySqlSslMode.VerifyCA)]
     [InlineData("sslmode=require&sslrootcert=ca.pem", SslMode.VerifyCA, MySqlSslMode.VerifyCA)]
-    [InlineData("sslca=ca.pem", SslMode.VerifyCA, MySqlSslMode.VerifyCA)]
+    [InlineData("sslca=ca.pem", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
     [InlineData("ssl_mode=verify_identity&ssl-ca=ca.pem", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
     [InlineData("sslrootcert=system", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
     [InlineData("sslaccept=strict", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]

@@ -23,6 +23,10 @@ internal interface IRecoveryNode : IAsyncDisposable
 
     /// <summary>Records the export's time in the audit log, so that a later run can recognize an older export.</summary>
     void AuditImport(DateTimeOffset exportedAt);
+
+    /// <summary>Lets nodes that deliver bootstrap a cluster on the restored database. Works while the node shuts down.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    Task MarkRecoveredAsync();
 }
 
 /// <summary>A recovery cannot continue. The message says why, and what to do.</summary>

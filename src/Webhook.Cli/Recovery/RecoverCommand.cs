@@ -110,6 +110,7 @@ internal static class RecoverCommand
             }
         }
 
+        await node.MarkRecoveredAsync();
         return report;
 
         async Task<RecoveryReport> WorkAsync()

@@ -33,6 +33,7 @@ public sealed class RestoreTests : IDisposable
         await DeliverEverythingAsync(node, endpoint, sender);
         await node.StopAsync();
         await server.RestoreAsync(backup);
+        await node.RecoverAsync();
         await node.StartAsync();
 
         await Eventually.TrueAsync(() => endpoint.TimesOf(Waiting, "event-0") == 2, "the retry that was due since the backup is made unasked");

@@ -44,6 +44,7 @@ public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFix
         await learners.MoreReceiptsAsync();
         await node.StopAsync();
         await server.RestoreAsync(dump);
+        await node.RecoverAsync();
 
         // The nodes reject the late customer's events, which must be resent by name.
         await node.StartAsync();

@@ -48,6 +48,13 @@ public sealed class LocalNode(NodeSetup setup) : INode, IAsyncDisposable
         }
     }
 
+    /// <summary>Runs <c>database recover</c> with the stopped node's settings, without which it stays off a backup.</summary>
+    public async Task RecoverAsync()
+    {
+        var (code, output, error) = await CommandRunner.RunAsync(["database", "recover", .. setup.Arguments(_folder.Path)]);
+        Assert.True(code == 0, output + error);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await StopAsync();

@@ -16,18 +16,19 @@ internal delegate Task RewindCheckpoints(DataConnection connection, TimeSpan ela
 /// </summary>
 internal sealed class DatabaseEpoch
 {
+    public const string Name = "webhook_epoch";
+
     public static readonly TableDefinition Definition = new(
         Name,
-        _ => $"""
+        engine => $"""
             id int NOT NULL PRIMARY KEY,
             epoch varchar(64) NOT NULL,
             server varchar(64) NOT NULL,
             started_at bigint NOT NULL,
             created_at {CreatedAtType}
-            """,
-        AddCreatedAtAsync);
+            """ + string.Concat(RestoreMarker.ColumnsFor(engine).Select(column => $",\n{column.Name} {column.Type}")),
+        AddColumnsAsync);
 
-    private const string Name = "webhook_epoch";
     private const string CreatedAtType = "bigint NULL";
 
     private readonly Database _database;
@@ -57,9 +58,17 @@ internal sealed class DatabaseEpoch
     public Task<T> RunAsync<T>(Func<DataConnection, string, Task<T>> work, CancellationToken cancellationToken) =>
         RunAsync(mustReplace: false, work, cancellationToken);
 
-    // compat: 0.7
-    private static Task AddCreatedAtAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken) =>
-        TableDefinition.AddColumnAsync(connection, Name, "created_at", CreatedAtType, cancellationToken);
+    private static async Task AddColumnsAsync(
+        DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
+    {
+        // compat: 0.7
+        await TableDefinition.AddColumnAsync(connection, Name, "created_at", CreatedAtType, cancellationToken);
+        // compat: 0.20
+        foreach (var (column, type) in RestoreMarker.ColumnsFor(engine))
+        {
+            await TableDefinition.AddColumnAsync(connection, Name, column, type, cancellationToken);
+        }
+    }
 
     private async Task<T> RunAsync<T>(
         bool mustReplace, Func<DataConnection, string, Task<T>> work, CancellationToken cancellationToken)
@@ -94,6 +103,7 @@ internal sealed class DatabaseEpoch
     private async Task<string> ReadAsync(
         DataConnection connection, bool mustReplace, DatabaseLoss? loss, CancellationToken cancellationToken)
     {
+        var isRestored = await RestoreMarker.IsRestoredAsync(connection, _database.Engine, cancellationToken);
         var rows = connection.GetTable<EpochRow>();
         if (loss is not null)
         {
@@ -125,6 +135,7 @@ internal sealed class DatabaseEpoch
             CreatedAt = now,
         };
         await connection.InsertOrReplaceAsync(row, token: cancellationToken);
+        await RestoreMarker.WriteAsync(connection, _database.Engine, isRestored, cancellationToken);
         return row.Epoch;
     }
 

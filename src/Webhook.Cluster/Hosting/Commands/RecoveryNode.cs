@@ -14,6 +14,7 @@ using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Verification;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
 
@@ -91,6 +92,9 @@ internal sealed class RecoveryNode : IRecoveryNode
 
     public void AuditImport(DateTimeOffset exportedAt) => _node!.Services.GetRequiredService<AuditWriter>()
         .Add(AuditChange.RecoveryName, AuditNames.Import, target: null, $"{exportedAt:O}", isConfirmed: true);
+
+    public Task MarkRecoveredAsync() =>
+        RestoreMarker.ClearAsync(_node!.Services.GetRequiredService<Database>(), CancellationToken.None);
 
     public async ValueTask DisposeAsync()
     {

@@ -152,6 +152,19 @@ tests:
           - exp_labels: { severity: critical, instance: c }
             exp_annotations: { summary: 'Sharding is stuck on c: some or all subscriptions have stopped.', runbook: docs/monitoring.md#webhookshardingstuck }
 
+  - interval: 1m
+    input_series:
+      - { series: 'webhook_health{check="durability",instance="a"}', values: '1x2 0x3 1x3' }
+      - { series: 'webhook_health{check="durability",instance="b"}', values: '1x2 0x3 1x3' }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: WebhookDatabaseNotDurable, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: WebhookDatabaseNotDurable
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "The database server is not syncing its commits, so a crash can lose accepted events. A node's /healthz/ready names the setting.", runbook: docs/monitoring.md#webhookdatabasenotdurable }
+      - { eval_time: 8m, alertname: WebhookDatabaseNotDurable, exp_alerts: [] }
+
   - interval: 30s
     input_series:
       - { series: 'webhook_memory_used{instance="a"}', values: '0.4x4 0.6x40' }

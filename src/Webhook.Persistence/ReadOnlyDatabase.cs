@@ -94,6 +94,12 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
         }
     }
 
+    /// <inheritdoc cref="Database.FindDurabilityRiskAsync"/>
+    public async Task<string?> FindDurabilityRiskAsync(CancellationToken cancellationToken) =>
+        _engine.DurabilityRiskQuery is { } query
+            ? await QueryAsync(query, [], row => row[0] as string, cancellationToken).FirstOrDefaultAsync(cancellationToken)
+            : null;
+
     /// <summary>Runs <paramref name="read"/> in a transaction whose queries all see the same snapshot of the database.</summary>
     /// <exception cref="DbException">The database is unavailable.</exception>
     /// <exception cref="IOException">A process started writing to a SQLite file that was not in use before.</exception>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Akka.Actor;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Domain;
 using Webhook.Persistence;
@@ -9,13 +10,14 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Hosting;
 
 /// <summary>
-/// Checks that the tables exist and the encryption keys are readable. Until they are, the node is not ready, and does not join a
-/// cluster, which would give it shards. A member that fails a check keeps its shards, and with them its queued events.
+/// Checks that the tables exist, the encryption keys are readable, and a new database's server syncs its commits. Until then, the
+/// node is not ready, and does not join a cluster, which would give it shards. A member that fails a check keeps its shards, and
+/// with them its queued events.
 /// </summary>
 /// <remarks>While the database is unavailable, each check keeps its last result.</remarks>
 internal sealed partial class Prerequisites(
     Database database, KeyRing keys, SecretVault vault, JournalHealthCheck journal, JoinStatus join,
-    SchemaCreationService creation, TimeProvider clock, ILogger<Prerequisites> log) : BackgroundService
+    SchemaCreationService creation, WebhookOptions options, TimeProvider clock, ILogger<Prerequisites> log) : BackgroundService
 {
     private const string FolderProblem =
         "The encryption keys cannot be used. Give the node's user read and write access to the keys folder next to the database.";
@@ -26,6 +28,7 @@ internal sealed partial class Prerequisites(
     // Null until the first check has finished.
     private volatile Result? _schema;
     private volatile Result? _keys;
+    private volatile string? _lostCommits;
     private string _unreadable = "";
 
     /// <summary>The problem and its fix; null if none is known.</summary>
@@ -34,6 +37,9 @@ internal sealed partial class Prerequisites(
     public HealthCheckResult SchemaHealth => ToHealth(_schema, "The tables have not been created or checked yet.");
 
     public HealthCheckResult KeysHealth => ToHealth(_keys, "The encryption keys have not been checked yet.");
+
+    public HealthCheckResult DurabilityHealth =>
+        _lostCommits is { } problem ? HealthCheckResult.Degraded(problem) : HealthCheckResult.Healthy();
 
     private bool AreMet => _schema is { Problem: null } && _keys is { Problem: null };
 
@@ -74,10 +80,14 @@ internal sealed partial class Prerequisites(
         try
         {
             var problems = await SchemaCheck.FindProblemsAsync(database, SchemaCreationService.TablesOf(database), stopping);
-            return new Result(
-                problems.Count == 0 ? null
-                : $"The database is not usable: {string.Join("; ", problems)}. Run \"webhook database migrate\" as the user that "
-                    + "owns the tables. If a restore was interrupted, restore again.");
+            if (problems.Count > 0)
+            {
+                return new Result(
+                    $"The database is not usable: {string.Join("; ", problems)}. Run \"webhook database migrate\" as the user "
+                        + "that owns the tables. If a restore was interrupted, restore again.");
+            }
+
+            return await CheckDurabilityAsync(stopping);
         }
         catch (Exception e)
         {
@@ -85,6 +95,19 @@ internal sealed partial class Prerequisites(
             LogNotChecked("tables", database.Describe(e));
             return null;
         }
+    }
+
+    /// <summary>A cluster that is in use must be able to restart, so there the risk only degrades the node.</summary>
+    private async Task<Result> CheckDurabilityAsync(CancellationToken stopping)
+    {
+        var problem = await CommitDurability.FindProblemAsync(options.Persistence, database.FindDurabilityRiskAsync, stopping);
+        if (problem is not null && !await CommitDurability.IsInUseAsync(database, stopping))
+        {
+            return new Result(problem);
+        }
+
+        _lostCommits = problem;
+        return new Result(null);
     }
 
     private Result? CheckKeys()

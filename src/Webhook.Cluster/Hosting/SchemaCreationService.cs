@@ -97,11 +97,6 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
             {
                 await CreateAsync(database, stoppingToken);
                 _isCreating = false;
-                if (await database.FindDurabilityRiskAsync(stoppingToken) is { } setting)
-                {
-                    LogRisk(setting);
-                }
-
                 return;
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
@@ -119,9 +114,4 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         "Failed to check or create the database tables: {Fault}. Retrying in {Seconds} s"
     )]
     private partial void LogFailure(string fault, double seconds);
-
-    [LoggerMessage(
-        LogLevel.Warning, "The database server runs with {Setting}, so accepted events can be lost if it crashes"
-    )]
-    private partial void LogRisk(string setting);
 }

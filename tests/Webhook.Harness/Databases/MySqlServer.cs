@@ -115,7 +115,10 @@ public sealed class MySqlServer : IReplicatedServer
     }
 
     private static string[] ReplicationOptions() =>
-        ["--log-bin=binlog", IsMariaDb ? "--log-slave-updates" : "--log-replica-updates", $"--server-id={Random.Shared.Next(1, int.MaxValue)}"];
+    [
+        "--log-bin=binlog", "--sync-binlog=1", IsMariaDb ? "--log-slave-updates" : "--log-replica-updates",
+        $"--server-id={Random.Shared.Next(1, int.MaxValue)}",
+    ];
 
     private static async Task<MySqlServer> StartAsync(string password, string[] options)
     {

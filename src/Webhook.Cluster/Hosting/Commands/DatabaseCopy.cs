@@ -57,6 +57,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
     {
         await source.CheckAsync(LeftOut.Concat(Copied.Select(table => table.Name)), cancellation);
         var keys = source.ReadKeys(options.Secrets);
+        await CommitDurability.RequireAsync(options.Persistence, cancellation);
         var target = Database.Open(options.Persistence.Provider, ConnectionStrings.Resolve(options.Persistence));
         var marker = new CopyMarker(target);
         if (!await marker.TrySetAsync(await IsTargetEmptyAsync(cancellation), cancellation))

@@ -37,6 +37,8 @@ internal sealed class ClusterCreation(string folder, string privateFolder, Persi
         await ClaimDatabaseAsync();
         CopyNodeFiles();
         FirstSettings.Write(folder, FirstSettings.ForCluster(folder, seedNodes, persistence), output);
+        // After the settings, because an operator who accepts the risk says so there.
+        await CommitDurability.RequireAsync(persistence, CancellationToken.None);
     }
 
     /// <summary>Only this machine's secrets certificate can decrypt a key that this machine wrote.</summary>

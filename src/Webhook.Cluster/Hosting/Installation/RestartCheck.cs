@@ -4,13 +4,14 @@ using Webhook.Cli;
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting.Installation;
 
 /// <summary>Checks that a running node could start again with today's settings. Only reads.</summary>
 internal static class RestartCheck
 {
-    /// <exception cref="InvalidSettingsException">A setting is invalid, or an encryption key cannot be decrypted.</exception>
+    /// <exception cref="InvalidSettingsException">A setting, an encryption key or the database server is unusable.</exception>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public static async Task RunAsync(string[] args, TextWriter output)
     {
@@ -21,6 +22,7 @@ internal static class RestartCheck
             CheckHttpsCertificate(args);
         }
 
+        await CheckServersAsync(options.Persistence);
         var keys = await ReadKeysAsync(options);
         if (keys.Unreadable.Count > 0)
         {
@@ -55,6 +57,17 @@ internal static class RestartCheck
                 "Cannot load the certificate in Kestrel:Certificates:Default. Check that the node's user can read its files, "
                     + "and that the key and Password match the certificate.");
         }
+    }
+
+    private static async Task CheckServersAsync(PersistenceOptions options)
+    {
+        var engine = DatabaseEngine.Get(options.Provider);
+        if (await DatabaseTls.FindFaultAsync(engine, engine.ApplySharedDefaults(ConnectionStrings.Resolve(options))) is { } fault)
+        {
+            throw new InvalidSettingsException(fault);
+        }
+
+        await CommitDurability.RequireAsync(options, CancellationToken.None);
     }
 
     private static async Task<StoredKeys> ReadKeysAsync(WebhookOptions options)

@@ -13,6 +13,9 @@ public sealed class PersistenceOptions
     /// <summary>The connection string. For SQLite, the default is a file in <c>./data</c>.</summary>
     public string? ConnectionString { get; set; }
 
+    /// <summary>Whether to accept a database server that does not sync each commit to its disk.</summary>
+    public bool AllowLostCommits { get; set; }
+
     /// <summary>How long delivered events can be listed and replayed.</summary>
     public TimeSpan Retention { get; set; } = TimeSpan.FromDays(3);
 

@@ -37,12 +37,13 @@ public static class HealthSetup
                 [Ready])
             .WithHealthCheck("memory", (_, _, _) => Task.FromResult(Memory(memory)), HealthStatus.Unhealthy, [Ready]);
 
-    /// <summary>Adds the checks of the tables, the encryption keys and sharding.</summary>
+    /// <summary>Adds the checks of the tables, the encryption keys, the server's durability and sharding.</summary>
     internal static IServiceCollection AddWebhookReadiness(this IServiceCollection services)
     {
         services.AddHealthChecks()
             .Add(new("schema", s => new KnownResult(s.GetRequiredService<Prerequisites>().SchemaHealth), null, [Ready]))
             .Add(new("keys", s => new KnownResult(s.GetRequiredService<Prerequisites>().KeysHealth), null, [Ready]))
+            .Add(new("durability", s => new KnownResult(s.GetRequiredService<Prerequisites>().DurabilityHealth), null, [Ready]))
             .Add(new("sharding", s => s.GetRequiredService<ShardingMonitor>(), null, [Ready]));
         // A failed request cannot tell a missing table or key from an unavailable database.
         services.PostConfigure<ProblemDetailsOptions>(problems => problems.CustomizeProblemDetails += context =>

@@ -9,6 +9,8 @@ namespace Webhook.Cluster.Hosting.Installation;
 /// </summary>
 internal static class SingleNodeCreation
 {
+    private static readonly string[] OtherCertificates = ["sender", "secrets"];
+
     public static void Run(string folder, TextWriter output, int keyBits = CertificateAuthority.DefaultKeyBits)
     {
         if (CertificateCommands.HasCertificatesWithoutCa(folder))
@@ -25,7 +27,7 @@ internal static class SingleNodeCreation
             authority.IssueUntilExpiry("node");
         }
 
-        foreach (var name in new[] { "sender", "secrets" }.Where(IsMissing))
+        foreach (var name in OtherCertificates.Where(IsMissing))
         {
             authority.Issue(name);
         }

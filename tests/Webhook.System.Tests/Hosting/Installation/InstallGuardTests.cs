@@ -16,10 +16,10 @@ public sealed class InstallGuardTests : IDisposable
         script=$1 step=$2 folder=$3 response=$4
         source <(grep -v '^main "' "$script")
         for name in $(compgen -A function); do
-          [[ $name =~ ^($step|.*_to_stop|check_no_data_in|fail)$ ]] || eval "$name() { :; }"
+          [[ $name =~ ^($step|.*_to_stop|check_no_data_in|check_settings|fail|fail_with_report)$ ]] || eval "$name() { :; }"
         done
 
-        archive=$folder program=$folder previous=$folder rolled_back=$folder
+        report=/dev/null archive=$folder program=$folder previous=$folder rolled_back=$folder
         grep=$(command -v grep) find=$(command -v find)
         PATH=$folder
         grep() { "$grep" "$@"; }
@@ -27,6 +27,9 @@ public sealed class InstallGuardTests : IDisposable
         mountpoint() { false; }
         sleep() { SECONDS=$((SECONDS + 60)); }
         is_ready() { health=$response && [[ $health == Healthy ]]; }
+        run_as() { [[ ! -e $folder/refused ]]; }
+        journalctl() { :; }
+        cat() { :; }
         rm() { exit 0; }
         cp() { exit 0; }
 
@@ -64,6 +67,19 @@ public sealed class InstallGuardTests : IDisposable
         var output = await RunAsync(step, "Healthy");
 
         Assert.Contains(file, output, StringComparison.Ordinal);
+        Assert.DoesNotContain(Proceeds, output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("prepare_node")]
+    [InlineData("roll_back")]
+    public async Task Node_is_not_stopped_if_the_incoming_version_refuses_its_settings(string step)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "refused"), "");
+
+        var output = await RunAsync(step, "Healthy");
+
+        Assert.Contains("settings check failed", output, StringComparison.Ordinal);
         Assert.DoesNotContain(Proceeds, output, StringComparison.Ordinal);
     }
 

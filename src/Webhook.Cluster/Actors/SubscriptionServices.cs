@@ -42,7 +42,10 @@ public sealed record SubscriptionServices(
     IJournalPruner Pruner,
     ISubscriptionListWriter List,
     MemoryBudget Memory,
-    ILostRecords LostRecords);
+    ILostRecords LostRecords)
+{
+    public ErasedEvents Erased { get; init; } = new();
+}
 
 public interface IOperatorNotifier
 {

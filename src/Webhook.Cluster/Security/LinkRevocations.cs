@@ -13,7 +13,8 @@ namespace Webhook.Cluster.Security;
 /// A revocation raises the number at least to the seconds since 2026. After the database has lost revocations, a plain count
 /// would reach the number of a revoked link again.
 /// </remarks>
-public sealed class LinkRevocations(Database database, TimeProvider clock)
+public sealed class LinkRevocations(Database database, TimeProvider clock, ConfirmedChanges? changes = null)
+    : IRepeater<LinkRevocations.Revocation>
 {
     /// <summary>The table has rows only for ids that have been invited or whose links have been revoked.</summary>
     public static readonly TableDefinition Definition = new(Name, engine =>
@@ -54,17 +55,45 @@ public sealed class LinkRevocations(Database database, TimeProvider clock)
             cancellationToken);
     }
 
-    /// <summary>Stores the greater of <paramref name="minimum"/> and the current number plus <paramref name="step"/>.</summary>
+    /// <summary>Stores the same number again, so that a link that replaced the revoked ones keeps working.</summary>
+    async Task IRepeater<Revocation>.RepeatAsync(IReadOnlyList<Revocation> revocations, CancellationToken cancellationToken)
+    {
+        foreach (var (subscription, number) in revocations)
+        {
+            await WriteAsync(subscription, step: 0, minimum: number, cancellationToken);
+        }
+    }
+
     private async Task RaiseAsync(string subscription, int step, int minimum, CancellationToken cancellationToken)
     {
-        await database.EnsureAsync(Definition, cancellationToken);
-        await database.WriteAsync(
-            connection => connection.GetTable<LinkRow>().InsertOrUpdateAsync(
-                () => new LinkRow { Subscription = subscription, Revoked = minimum },
-                row => new LinkRow { Revoked = row.Revoked + step > minimum ? row.Revoked + step : minimum },
-                cancellationToken),
-            cancellationToken);
+        var round = changes?.Round;
+        var number = await WriteAsync(subscription, step, minimum, cancellationToken);
+        changes?.Add(this, new Revocation(subscription, number), writtenIn: round);
     }
+
+    /// <summary>
+    /// Stores and returns the greater of <paramref name="minimum"/> and the current number plus <paramref name="step"/>.
+    /// </summary>
+    private async Task<int> WriteAsync(string subscription, int step, int minimum, CancellationToken cancellationToken)
+    {
+        await database.EnsureAsync(Definition, cancellationToken);
+        var number = 0;
+        await database.WriteAsync(
+            async connection =>
+            {
+                var table = connection.GetTable<LinkRow>();
+                await table.InsertOrUpdateAsync(
+                    () => new LinkRow { Subscription = subscription, Revoked = minimum },
+                    row => new LinkRow { Revoked = row.Revoked + step > minimum ? row.Revoked + step : minimum },
+                    cancellationToken);
+                number = await table.Where(r => r.Subscription == subscription).Select(r => r.Revoked)
+                    .FirstAsync(cancellationToken);
+            },
+            cancellationToken);
+        return number;
+    }
+
+    private sealed record Revocation(string Subscription, int Number);
 
     [Table(Name)]
     private sealed class LinkRow

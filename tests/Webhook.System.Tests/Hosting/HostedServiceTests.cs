@@ -16,8 +16,10 @@ public sealed class HostedServiceTests
     {
         await using var mailServer = new RawEndpoint("");
         await using var node = await ApiNode.StartAsync(
+        [
             "--Webhook:Http:PublicUrl=https://webhooks.example.com", "--Webhook:Mail:From=webhooks@example.com",
-            "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={mailServer.Port}");
+            "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={mailServer.Port}", .. KeyedNode.Keys,
+        ]);
 
         var defined = typeof(Node).Assembly.GetTypes().Where(t => !t.IsAbstract && t.IsAssignableTo(typeof(IHostedService)));
         var running = node.Services.GetServices<IHostedService>().Select(service => service.GetType());

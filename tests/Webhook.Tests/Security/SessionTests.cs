@@ -236,7 +236,9 @@ public sealed class SessionTests : IDisposable
         Assert.Equal("support", Assert.Single(context.Principal!.FindAll(ClaimTypes.Role)).Value, ignoreCase: true);
     }
 
-    private SignOuts StartSignOuts() => new(new SignOutTable(_folder.OpenDatabase()), _clock, NullLogger<SignOuts>.Instance);
+    private SignOuts StartSignOuts() => new(
+        new SignOutTable(_folder.OpenDatabase()), new ConfirmedChanges(_clock, NullLogger<ConfirmedChanges>.Instance), _clock,
+        NullLogger<SignOuts>.Instance);
 
     private SessionValidator CreateValidator(ApiKeyRing keys, SignOuts signOuts) => new(
         keys, new SignInOptions(), signOuts, _revocations,

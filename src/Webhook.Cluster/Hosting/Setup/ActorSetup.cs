@@ -8,6 +8,7 @@ using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Subscriptions.Retention;
@@ -53,6 +54,8 @@ internal static class ActorSetup
                     services.GetRequiredService<ReportCoverage>().Track(system);
                     var rejections = services.GetRequiredService<RejectionWriter>();
                     system.ActorOf(Props.Create(() => new RejectionFlushActor(rejections)), RejectionFlush.ActorName);
+                    var erasures = services.GetRequiredService<RecentErasures>();
+                    system.ActorOf(Props.Create(() => new RecentErasuresActor(erasures)), RecentErasures.ActorName);
                     var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
                     _ = ExitRules.RequireAsync(
                         system, region, gateway, persistence.JournalFor(null), persistence.SnapshotStoreFor(null));
@@ -90,6 +93,9 @@ internal static class ActorSetup
             services.GetRequiredService<JournalPruner>(),
             services.GetRequiredService<SubscriptionListWriter>(),
             services.GetRequiredService<MemoryBudget>(),
-            services.GetRequiredService<LostRecords>());
+            services.GetRequiredService<LostRecords>())
+        {
+            Erased = services.GetRequiredService<ErasedEvents>(),
+        };
     }
 }

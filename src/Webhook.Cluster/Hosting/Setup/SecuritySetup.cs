@@ -22,6 +22,7 @@ internal static class SecuritySetup
             () => keys.Load(s.GetRequiredService<ILoggerFactory>()), s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(options.Remoting.Tls).AddSingleton<HttpsCertificate>();
         services.AddSingleton(new ApiKeyRing(options.ApiKeys)).AddSingleton<CustomerLinks>().AddSingleton<LinkRevocations>();
+        services.AddSingleton<ConfirmedChanges>();
         services.AddSessions(hasKeys: options.ApiKeys.Length > 0);
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
             .AddHostedService(s => s.GetRequiredService<AuditWriter>());

@@ -1,4 +1,5 @@
 using Webhook.Cluster.Checkpoints;
+using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
@@ -19,6 +20,7 @@ internal static class SweepSetup
         services.AddSingleton<SweepTable>()
             .AddHostedService<WakeSweep>()
             .AddHostedService<FailoverRepair>()
+            .AddHostedService(RepeatChangesAfterLosses)
             .AddHostedService<OutboxGauges>()
             .AddHostedService<RejectionResolver>()
             .AddHostedService<RejectionReconciler>();
@@ -36,6 +38,13 @@ internal static class SweepSetup
         {
             services.AddHostedService(s => s.GetRequiredService<MailSweep>());
         }
+    }
+
+    private static ConfirmedChanges RepeatChangesAfterLosses(IServiceProvider services)
+    {
+        var changes = services.GetRequiredService<ConfirmedChanges>();
+        services.GetRequiredService<DatabaseLosses>().Suspected += changes.RepeatAll;
+        return changes;
     }
 
     /// <summary>Avoids <c>AddHostedService</c>, which ignores a second service of the same type.</summary>

@@ -9,7 +9,8 @@ namespace Webhook.Cluster.Security;
 /// Writes entries to <see cref="AuditTable"/> in the background, so auditing never delays or fails a change. Entries are queued
 /// in memory while the database is unavailable.
 /// </summary>
-public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, ILogger<AuditWriter> log) : BackgroundService
+public sealed partial class AuditWriter(AuditTable table, ConfirmedChanges changes, TimeProvider clock, ILogger<AuditWriter> log)
+    : BackgroundService, IRepeater<AuditEntry>
 {
     /// <summary>When the queue is full, further changes appear only in the node's log.</summary>
     private const int MaxQueued = 10_000;
@@ -25,6 +26,8 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
         new BoundedChannelOptions(MaxQueued) { SingleReader = true });
     private readonly Lock _lock = new();
     private long _last;
+
+    int IRepeater<AuditEntry>.BatchSize => BatchSize;
 
     /// <summary>Queues an audit entry with the current time.</summary>
     /// <param name="by">The name of the API key or user, or <see cref="AuditEntry.PortalLink"/>.</param>
@@ -49,6 +52,7 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
                 Id = _last,
                 Discarded = discarded,
             };
+            changes.Add(this, entry, 2 * (entry.By.Length + entry.Change.Length + details.Length + (discarded?.Length ?? 0)));
             isQueued = _queue.Writer.TryWrite(entry);
         }
 
@@ -57,6 +61,9 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
             LogLost(change, isSubscription ? target : null);
         }
     }
+
+    Task IRepeater<AuditEntry>.RepeatAsync(IReadOnlyList<AuditEntry> entries, CancellationToken cancellationToken) =>
+        table.WriteAsync(entries, cancellationToken);
 
     /// <inheritdoc />
     public override async Task StopAsync(CancellationToken cancellationToken)

@@ -9,8 +9,8 @@ namespace Webhook.Cluster.Security;
 /// Records sign-outs, and tells whether a session was signed out on any node. Staff must get in during a database outage, so each
 /// node keeps their sign-outs in memory. Customers' sign-outs are looked up, because a customer can create any number of them.
 /// </summary>
-internal sealed partial class SignOuts(SignOutTable table, TimeProvider clock, ILogger<SignOuts> log)
-    : SweepService(RefreshInterval, clock)
+internal sealed partial class SignOuts(SignOutTable table, ConfirmedChanges changes, TimeProvider clock, ILogger<SignOuts> log)
+    : SweepService(RefreshInterval, clock), IRepeater<SignedOutSession>
 {
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
@@ -36,6 +36,7 @@ internal sealed partial class SignOuts(SignOutTable table, TimeProvider clock, I
             var expiresAt = Clock.GetUtcNow() + Session.Lifetime;
             var signOut = new SignedOutSession(id, IsStaff: CustomerSession.GetLink(session) is null, expiresAt);
             _unstored[id] = signOut;
+            changes.Add(this, signOut);
             if (signOut.IsStaff)
             {
                 _staff[id] = signOut;
@@ -93,6 +94,15 @@ internal sealed partial class SignOuts(SignOutTable table, TimeProvider clock, I
         _loaded.TrySetResult();
         await StoreAsync(cancellationToken);
         _isFailing = false;
+    }
+
+    async Task IRepeater<SignedOutSession>.RepeatAsync(
+        IReadOnlyList<SignedOutSession> signOuts, CancellationToken cancellationToken)
+    {
+        foreach (var signOut in signOuts)
+        {
+            await table.WriteAsync(signOut, Clock.GetUtcNow(), cancellationToken);
+        }
     }
 
     protected override void LogFailure(string fault)

@@ -22,7 +22,7 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// </remarks>
 internal sealed class LearnerErasure(
     JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, ActorSystem system,
-    SubscriptionClient client, Database database, TimeSpan? timeLimit = null, int maxWaits = 15)
+    SubscriptionClient client, Database database, RecentErasures recent, TimeSpan? timeLimit = null, int maxWaits = 15)
 {
     /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int EraseBatchSize = 1_000;
@@ -135,6 +135,11 @@ internal sealed class LearnerErasure(
         var found = await rejections.FindAsync(learner, subscriptionId, cancellation);
         if (!isDryRun)
         {
+            foreach (var subscription in found)
+            {
+                recent.Remember(subscription.Key, learner, [.. subscription]);
+            }
+
             await rejections.EraseAsync([learner], subscriptionId, cancellation);
         }
 
@@ -211,8 +216,9 @@ internal sealed class LearnerErasure(
         string id, LearnerKey learner, IEnumerable<EventKey[]> batches, long startedAt, CancellationToken cancellation)
     {
         var timeout = DeletionTimeout(startedAt);
-        var replies = await Task.WhenAll(
-            batches.Select(events => client.AskAsync(new EraseLearnerEvents(id, learner, events), cancellation, timeout)));
+        var erasures = batches.Select(events => new EraseLearnerEvents(id, learner, events)).ToList();
+        erasures.ForEach(erasure => recent.Announce(system, erasure));
+        var replies = await Task.WhenAll(erasures.Select(erasure => client.AskAsync(erasure, cancellation, timeout)));
         return !replies.Any(reply => reply.IsRejected);
     }
 

@@ -1,3 +1,5 @@
+using Webhook.Cluster.Actors;
+
 namespace Webhook.Cluster.Subscriptions.Learners;
 
 internal static class LearnerSetup
@@ -6,5 +8,7 @@ internal static class LearnerSetup
         .AddSingleton<LearnerJournal>()
         .AddSingleton<LearnerScan>()
         .AddSingleton<LearnerFinder>()
+        .AddSingleton<ErasedEvents>()
+        .AddSingleton<RecentErasures>()
         .AddSingleton<LearnerErasure>();
 }

@@ -132,6 +132,25 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         }
     }
 
+    /// <summary>
+    /// Deletes the learner's rejections of <paramref name="eventIds"/> up to <paramref name="until"/>, which a database failover
+    /// may have brought back. Later rejections stay.
+    /// </summary>
+    public async Task EraseAgainAsync(
+        string subscriptionId, LearnerKey learner, IEnumerable<string> eventIds, DateTimeOffset until,
+        CancellationToken cancellationToken)
+    {
+        var isLearner = IsOneOf([learner], await keys.ReadAsync(cancellationToken));
+        var ticks = until.UtcTicks;
+        foreach (var chunk in eventIds.Chunk(1_000).Select(ids => ids.ToList()))
+        {
+            await ChangeAllAsync(
+                subscriptionId, isLearner,
+                rows => rows.Where(r => chunk.Contains(r.EventId) && r.RejectedAt <= ticks).DeleteAsync(cancellationToken),
+                cancellationToken);
+        }
+    }
+
     /// <summary>Erases many learners' rejections in all subscriptions, and returns each learner's count, in order.</summary>
     public async Task<IReadOnlyList<int>> EraseEverywhereAsync(
         IEnumerable<LearnerKey> learners, CancellationToken cancellationToken)

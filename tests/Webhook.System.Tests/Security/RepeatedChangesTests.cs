@@ -1,0 +1,188 @@
+using System.Net;
+using System.Security.Claims;
+using System.Text;
+using System.Text.Json;
+using LinqToDB.Data;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Security;
+using Webhook.Messages;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Security;
+
+/// <summary>The database goes back to an earlier copy while the node is running, as in a failover to a lagging standby.</summary>
+[Trait("Category", "Gate")]
+public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
+{
+    private const string Id = "school";
+    private const string Path = $"/v1/subscriptions/{Id}";
+
+    private static readonly byte[] Payload = LessonPayload.Render(Lessons.Sample(Id, "lesson"));
+    private static readonly string Learner = JsonSerializer.Serialize(
+        new { id = Webhook.Domain.EventFields.FromPayload(Payload).UserId });
+
+    private readonly TempFolder _folder = new();
+    private readonly SqliteConnection _standby = new("Data Source=:memory:");
+    private ScriptedEndpoint _endpoint = null!;
+    private ApiNode _node = null!;
+
+    public async Task InitializeAsync()
+    {
+        _endpoint = await ScriptedEndpoint.StartAsync();
+        _node = await ApiNode.StartAsync(_folder);
+        await _node.CreateAsync(Id, _endpoint.Url);
+        await _standby.OpenAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _node.DisposeAsync();
+        await _endpoint.DisposeAsync();
+    }
+
+    public void Dispose()
+    {
+        _standby.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task An_erasure_is_repeated_for_its_events_and_rejections_and_later_lessons_stay()
+    {
+        await SendAsync("delivered");
+        await _node.AwaitAsync(Id, view => view.GetProperty("delivered").GetInt32() == 1, "the delivery is recorded");
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        await SendAsync("queued");
+        await RejectAsync("rejected");
+        await DisconnectStandbyAsync();
+        await _node.OkAsync(HttpMethod.Post, "/v1/erasures", Learner);
+        await SendAsync("later");
+
+        await FailOverAsync();
+        Assert.Equal(["later"], await FindLearnerAsync());
+
+        await RejectAsync("rejected");
+        await RepeatAsync();
+        Assert.Equal(["later", "rejected"], await FindLearnerAsync());
+    }
+
+    [Fact]
+    public async Task A_revocation_is_repeated_and_the_replacement_link_keeps_working()
+    {
+        var leaked = await CreateLinkAsync();
+        await DisconnectStandbyAsync();
+        await _node.OkAsync(HttpMethod.Delete, $"{Path}/links");
+        var replacement = await CreateLinkAsync();
+
+        await FailOverAsync();
+        Assert.False(await OpensAsync(leaked));
+        Assert.True(await OpensAsync(replacement));
+
+        // Another node's revocation, which this node does not remember.
+        await new LinkRevocations(Get<Database>(), TimeProvider.System).RevokeAsync(Id, default);
+        await RepeatAsync();
+        Assert.False(await OpensAsync(replacement));
+    }
+
+    [Fact]
+    public async Task Audit_entries_and_sign_outs_come_back_once()
+    {
+        await DisconnectStandbyAsync();
+        var now = DateTimeOffset.UtcNow;
+        var session = CustomerSession.Create(new CustomerLink(Id, Generation: 1, "ops"), now.AddHours(1), now);
+        await Get<SignOuts>().AddAsync(new ClaimsPrincipal(session));
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        var audit = "";
+        await Eventually.TrueAsync(
+            async () => (audit = $"{await _node.GetAsync("/v1/audit")}").Contains("pause", StringComparison.Ordinal),
+            "the entry is written");
+
+        await FailOverAsync();
+        await RepeatAsync();
+
+        Assert.Equal(audit, $"{await _node.GetAsync("/v1/audit")}");
+        Assert.True(await Get<SignOuts>().ContainsCustomerAsync(Session.GetId(session)!, default));
+    }
+
+    private T Get<T>()
+        where T : notnull => _node.Services.GetRequiredService<T>();
+
+    private async Task DisconnectStandbyAsync()
+    {
+        await AwaitHeartbeatAsync();
+        await using var primary = await OpenPrimaryAsync();
+        primary.BackupDatabase(_standby);
+    }
+
+    private async Task FailOverAsync()
+    {
+        await AwaitHeartbeatAsync();
+        var round = Get<ConfirmedChanges>().Round;
+        await using var primary = await OpenPrimaryAsync();
+        await Eventually.TrueAsync(TryRestore, "the file is not locked");
+        await AwaitRepeatAsync(round);
+
+        bool TryRestore() => Record.Exception(() => _standby.BackupDatabase(primary)) is null;
+    }
+
+    /// <summary>As after a restart of the database server, which loses nothing.</summary>
+    private Task RepeatAsync()
+    {
+        var round = Get<ConfirmedChanges>().Round;
+        Get<DatabaseLosses>().Suspect();
+        return AwaitRepeatAsync(round);
+    }
+
+    private Task AwaitRepeatAsync(int formerRound) => Eventually.TrueAsync(
+        () => Get<ConfirmedChanges>().Round > formerRound && !Get<ConfirmedChanges>().Status.IsRepeating,
+        "the changes are repeated", seconds: 90);
+
+    private async Task AwaitHeartbeatAsync()
+    {
+        var heartbeats = new HashSet<long>();
+        await Eventually.TrueAsync(async () => heartbeats.Add(await ReadAsync()) && heartbeats.Count == 2, "a heartbeat");
+
+        Task<long> ReadAsync() =>
+            Get<Database>().ReadAsync(connection => connection.ExecuteAsync<long>("SELECT max(seen_at) FROM webhook_members"));
+    }
+
+    private async Task<SqliteConnection> OpenPrimaryAsync()
+    {
+        var connection = new SqliteConnection($"Data Source={_folder.File};Pooling=false");
+        await connection.OpenAsync();
+        return connection;
+    }
+
+    private Task<JsonElement> SendAsync(string eventId) =>
+        _node.OkAsync(HttpMethod.Post, $"{Path}/events", Encoding.UTF8.GetString(Payload), eventId);
+
+    private async Task RejectAsync(string eventId)
+    {
+        var invalid = $$"""{"unknown":1,{{Encoding.UTF8.GetString(Payload)[1..]}}""";
+        await _node.CallAsync(HttpMethod.Post, $"{Path}/events", invalid, eventId);
+        await Eventually.TrueAsync(async () => (await FindLearnerAsync()).Contains(eventId), "the rejection is stored");
+    }
+
+    private async Task<List<string?>> FindLearnerAsync()
+    {
+        var found = await _node.OkAsync(HttpMethod.Post, "/v1/erasures", $$"""{"dry_run":true,{{Learner[1..]}}""");
+        return [.. found.GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event_id").GetString()).Order()];
+    }
+
+    private async Task<string> CreateLinkAsync() =>
+        (await _node.OkAsync(HttpMethod.Post, $"{Path}/link")).GetProperty("link").GetString()!.Split('#')[1];
+
+    private async Task<bool> OpensAsync(string token) => await PostTokenAsync("/link", token) == HttpStatusCode.Redirect;
+
+    private async Task<HttpStatusCode> PostTokenAsync(string path, string token)
+    {
+        using var handler = new HttpClientHandler { AllowAutoRedirect = false, UseCookies = false };
+        using var browser = new HttpClient(handler) { BaseAddress = _node.Http.BaseAddress };
+        browser.DefaultRequestHeaders.Add("Origin", browser.BaseAddress!.GetLeftPart(UriPartial.Authority));
+        using var form = new FormUrlEncodedContent([new("token", token)]);
+        using var response = await browser.PostAsync(new Uri(path, UriKind.Relative), form);
+        return response.StatusCode;
+    }
+}

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Webhook.Cli.Demo;
-using Webhook.Cli.History;
 using Webhook.Cli.Recovery;
 using Webhook.Cli.Sample;
 using Webhook.Domain;
@@ -97,7 +96,7 @@ internal static class CommandLine
             ClusterCommands.Create(),
             ClusterCommands.CreateSharding(),
             SubscriptionCommands.Create(),
-            CreateEventCommands(),
+            EventCommands.Create(),
             LearnerCommands.Create(),
             AuditCommands.Create(),
             OutboxCommands.Create(host),
@@ -108,13 +107,6 @@ internal static class CommandLine
             HelpCommands.Help(),
             HelpCommands.Version(),
         }.WithHelpPages();
-
-    private static Command CreateEventCommands()
-    {
-        var command = EventCommands.Create();
-        command.Subcommands.Insert(1, EventImportCommand.Create());
-        return command;
-    }
 
     private static Uri ParseUrl(ArgumentResult result, string text, string source)
     {

@@ -11,6 +11,7 @@ internal static class AuditNames
     public const string Import = "import an export";
     public const string Pause = "pause";
     public const string Remove = "remove";
+    public const string RemoveCustomer = "remove a former customer";
     public const string Resume = "resume";
     public const string RevokeLinks = "revoke links";
     public const string RotateSecret = "new signing secret";

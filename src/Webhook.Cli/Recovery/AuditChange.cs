@@ -16,7 +16,7 @@ internal sealed record AuditChange(
 
     public bool IsByRecovery => By == RecoveryName;
 
-    public bool StartsOrEnds => Change is Create or Cancel or Remove;
+    public bool StartsOrEnds => Change is Create or Cancel or Remove or RemoveCustomer;
 
     public bool ChangesSettings => StartsOrEnds || Change is ChangeSettings or RotateSecret;
 

@@ -110,6 +110,12 @@ internal sealed class Recoverer(
             _report.Revocations++;
         }
 
+        // A customer who has returned since then may have been imported with new settings.
+        if (change.Change == AuditNames.RemoveCustomer && change == _report.History.FindLost(id).FindLast(c => c.StartsOrEnds))
+        {
+            await TrySendAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/remove"));
+        }
+
         if (change.Discarded is null)
         {
             return;

@@ -130,6 +130,11 @@ public sealed class ContactTable(Database database)
         return true;
     }
 
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task DeleteAsync(string subscriptionId, CancellationToken cancellationToken) => WriteAsync(
+        connection => connection.GetTable<ContactRecord>().Where(r => r.Id == subscriptionId).DeleteAsync(cancellationToken),
+        cancellationToken);
+
     /// <summary>Reads the state of the rate limit on verification emails.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<VerificationLimit> ReadLimitAsync(string subscriptionId, CancellationToken cancellationToken) =>

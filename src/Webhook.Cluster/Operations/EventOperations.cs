@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Operations;
 internal sealed class EventOperations(
     OperationRunner runner, SubscriptionClient client, EventSearch search, RefusedEvents refused, StatementReader statements,
     Replayer replayer, RejectionSearch rejections, RecentEvents recent, EventCounter counter,
-    TransformationScheduler transformations)
+    TransformationScheduler transformations, AuditTable audit, TimeProvider clock)
 {
     public Task<Result<EventList>> ListAsync(
         Caller caller, OperationTarget target, EventFilter filter, long? after, int limit, CancellationToken cancellation) =>
@@ -77,22 +77,35 @@ internal sealed class EventOperations(
 
     public Task<Result<Replayed>> ReplayAsync(
         Caller caller, OperationTarget target, IReadOnlyList<string> references, CancellationToken cancellation = default) =>
-        RunReplayAsync(caller, target, nameOnPage: null, () => replayer.ByIdAsync(target.Id, references, cancellation));
+        RunReplayAsync(
+            caller, target, nameOnPage: null, progress => replayer.ByIdAsync(target.Id, references, cancellation, progress));
 
     public Task<Result<Replayed>> ReplayParkedAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
-        RunReplayAsync(caller, target, "replay of all parked", () => replayer.AllParkedAsync(target.Id, cancellation));
+        RunReplayAsync(caller, target, "replay of all parked", _ => replayer.AllParkedAsync(target.Id, cancellation));
 
     public Task<Result<Replayed>> ReplayBetweenAsync(
         Caller caller, OperationTarget target, ReplayRange range, CancellationToken cancellation = default) =>
         RunReplayAsync(
-            caller, target, "replay of a time range", () => replayer.BetweenAsync(target.Id, range, cancellation));
+            caller, target, "replay of a time range",
+            progress => replayer.BetweenAsync(target.Id, range, cancellation, progress));
 
     /// <summary>A dry run of <see cref="ReplayBetweenAsync"/>.</summary>
     public Task<Result<Replayed>> CountBetweenAsync(
         Caller caller, OperationTarget target, ReplayRange range, CancellationToken cancellation) =>
         runner.RunAsync(
-            caller, Operation.Replay.AsDryRun(), target, () => replayer.CountBetweenAsync(target.Id, range, cancellation));
+            caller, Operation.Replay.AsDryRun(), target,
+            () => replayer.CountBetweenAsync(target.Id, range, cancellation, Replayer.MaxDryRunCount));
+
+    /// <summary>Returns the latest audit entry about a replay, or none if there was no replay within a day.</summary>
+    public Task<Result<IReadOnlyList<AuditEntry>>> FindLastReplayAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation) =>
+        ViewAsync<IReadOnlyList<AuditEntry>>(caller, target, async () =>
+        {
+            var latest = await audit.PageAsync(target.Id, clock.GetUtcNow().AddDays(-1), null, null, limit: 100, cancellation);
+            var replays = latest.Changes.Where(e => e.Change.StartsWith(Operation.Replay.Name!, StringComparison.Ordinal));
+            return new Result<IReadOnlyList<AuditEntry>>([.. replays.Take(1)]);
+        });
 
     /// <summary>Counts a range of <see cref="MissedEvents"/>. Roles that cannot replay need to see the deadline too.</summary>
     public Task<Result<Replayed>> CountMissedAsync(
@@ -108,8 +121,8 @@ internal sealed class EventOperations(
     }
 
     public Task<Result<EventsDropped>> DropManyAsync(
-        Caller caller, string id, IReadOnlyList<string> references, CancellationToken cancellation) =>
-        RunDropAsync(caller, id, dropper => dropper.DropManyAsync(references, onlyIfParked: false, cancellation));
+        Caller caller, string id, IReadOnlyList<string> references, bool onlyIfParked, CancellationToken cancellation) =>
+        RunDropAsync(caller, id, dropper => dropper.DropManyAsync(references, onlyIfParked, cancellation));
 
     public Task<Result<List<string>>> ListParkedIdsAsync(Caller caller, OperationTarget target, CancellationToken cancellation) =>
         ViewAsync(caller, target, () => new EventDropper(client, target.Id).ListParkedAsync(cancellation));
@@ -136,10 +149,35 @@ internal sealed class EventOperations(
         where T : class => runner.RunAsync(caller, Operation.ViewEvents, target, read);
 
     /// <summary>Released audit logs name the kind of replay only if it was started on a subscription's page.</summary>
-    private Task<Result<Replayed>> RunReplayAsync(
-        Caller caller, OperationTarget target, string? nameOnPage, Func<Task<Result<Replayed>>> replay)
+    private async Task<Result<Replayed>> RunReplayAsync(
+        Caller caller, OperationTarget target, string? nameOnPage, Func<ReplayProgress, Task<Result<Replayed>>> replay)
     {
         var operation = Operation.Replay with { Name = (target.Shown is null ? null : nameOnPage) ?? Operation.Replay.Name };
-        return runner.RunAsync(caller, operation, target, replay, done => operation with { Detail = $"events: {done.Queued}" });
+        var progress = new ReplayProgress();
+        // The request or the session may be over when the replay ends.
+        var user = await caller.GetUserAsync();
+        var starter = caller with { GetUserAsync = () => Task.FromResult(user) };
+        var result = await runner.RunAsync(
+            caller, operation, target, () => replay(progress),
+            done => operation with { Detail = progress.Background is null ? $"events: {done.Queued}" : ReplayEnd.Pending });
+        if (progress.Background is { } background)
+        {
+            _ = RecordWhenDoneAsync(background);
+        }
+        else if (progress is { Stop: { } stop, Queued: > 0 })
+        {
+            await RecordEndAsync(stop);
+        }
+
+        return result;
+
+        async Task RecordWhenDoneAsync(Task<CommandRejected?> running) => await RecordEndAsync(await running);
+
+        Task RecordEndAsync(CommandRejected? stop)
+        {
+            var end = new ReplayEnd(progress.Queued, stop is null ? progress.ToReply().Detail : progress.DescribeStop(stop));
+            var entry = operation with { Name = stop is null ? ReplayEnd.Finished : ReplayEnd.Stopped, Detail = end.Format() };
+            return runner.RecordPartAsync(starter, entry, target.Id, isConfirmed: stop?.Reason != CommandError.Unavailable);
+        }
     }
 }

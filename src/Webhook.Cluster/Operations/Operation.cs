@@ -25,6 +25,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation RotateSecret = new(AuditNames.RotateSecret, Policies.ChangeOwn) { Settings = ["secret"] };
     public static readonly Operation ExportSecrets = new(AuditNames.ExportSecrets, Policies.Operate);
     public static readonly Operation Cancel = new(AuditNames.Cancel, Policies.Operate);
+    public static readonly Operation Remove = new(AuditNames.RemoveCustomer, Policies.Operate) { AllowsCancelled = true };
     public static readonly Operation Pause = new(AuditNames.Pause, Policies.Operate);
     public static readonly Operation RetryNow = new(AuditNames.Resume, Policies.Troubleshoot);
     public static readonly Operation EndPause = RetryNow with { Policy = Policies.Operate };

@@ -7,6 +7,7 @@ internal static class OperationSetup
         .AddSingleton<SubscriptionOperations>()
         .AddSingleton<EventOperations>()
         .AddSingleton<CustomerOperations>()
+        .AddSingleton<RemovalOperation>()
         .AddSingleton<ClusterOperations>()
         .AddSingleton<RejectionOperations>();
 }

@@ -22,6 +22,10 @@ public sealed record StoredSettings(SubscriptionSettings Settings, Phase Phase) 
 /// <param name="NotFound">The requested event ids that could not be replayed.</param>
 public sealed record Replayed(int Queued, IReadOnlyList<string> NotFound) : ISubscriptionReply
 {
+    /// <summary>How many of the selected events were in the queue already. Omitted if none were.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int AlreadyQueued { get; init; }
+
     /// <summary>
     /// How many events of the time range were left out because their payloads have expired, up to 10,000. Omitted if none were.
     /// </summary>

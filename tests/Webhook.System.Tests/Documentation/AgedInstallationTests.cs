@@ -231,9 +231,8 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
         var records = await ReadRecordsAsync("subscription-cancelled");
         Assert.All(traces, trace => Assert.Contains(trace, records, StringComparison.Ordinal));
 
-        await _shell.RunAsync(Block("personal-data.md", "webhook subscription unlink")
-            .Replace("customer-2", "cancelled", StringComparison.Ordinal)
-            .Replace("https://removed.invalid", _endpoint.UrlOf("removed"), StringComparison.Ordinal));
+        await _shell.RunAsync(Block("personal-data.md", "webhook subscription remove")
+            .Replace("customer-2", "cancelled", StringComparison.Ordinal));
         await SweepAsync(node, days: 4);
         records = await ReadRecordsAsync("subscription-cancelled");
         Assert.All(traces, trace => Assert.DoesNotContain(trace, records, StringComparison.Ordinal));

@@ -79,6 +79,7 @@ public sealed class OperationAccessTests : IAsyncLifetime
         Add("customer support helpdesk operator", (c, s) => events.ListRefusedAsync(c, s, 1, default));
         Add("customer support helpdesk operator", (c, s) => events.ListRecentAsync(c, s, default));
         Add("customer support helpdesk operator", (c, s) => events.ListParkedIdsAsync(c, s, default));
+        Add("customer support helpdesk operator", (c, s) => events.FindLastReplayAsync(c, s, default));
         Add("customer support helpdesk operator", (c, s) => events.OpenStatementAsync(c, s, since, until, default));
 
         Add("customer helpdesk operator", (c, s) => subscriptions.ResumeAsync(c, s));
@@ -107,9 +108,10 @@ public sealed class OperationAccessTests : IAsyncLifetime
         Add("operator", (c, _) => subscriptions.ExportWithSecretsAsync(c, "", default));
         Add("operator", (c, s) => subscriptions.PauseAsync(c, s));
         Add("operator", (c, s) => subscriptions.CancelAsync(c, s));
+        Add("operator", (c, s) => Get<RemovalOperation>().RunAsync(c, s));
         Add("operator", (c, s) => events.PreviewAsync(c, s.Id, "user", null, default));
         Add("operator", (c, s) => events.DropAsync(c, s.Id, "event-1", default));
-        Add("operator", (c, s) => events.DropManyAsync(c, s.Id, ["event-1"], default));
+        Add("operator", (c, s) => events.DropManyAsync(c, s.Id, ["event-1"], onlyIfParked: false, default));
         Add("operator", (c, s) => events.DropParkedAsync(c, s, null));
         Add("operator", (c, s) => customers.CreateLinkAsync(c, s, TimeSpan.FromDays(1), Origin));
         Add("operator", (c, s) => customers.InviteAsync(c, s.Id, TimeSpan.FromDays(1), Origin));

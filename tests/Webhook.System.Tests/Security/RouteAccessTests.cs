@@ -53,6 +53,7 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/subscriptions/{id}/dry-run", "operator"),
         ("POST /v1/subscriptions/{id}/link", "operator"),
         ("POST /v1/subscriptions/{id}/pause", "operator"),
+        ("POST /v1/subscriptions/{id}/remove", "operator"),
         ("POST /v1/subscriptions/{id}/preview", "operator"),
         ("POST /v1/subscriptions/{id}/rejections/resolve", "operator"),
         ("POST /v1/subscriptions/{id}/secret", "operator"),

@@ -27,7 +27,8 @@ public sealed class EventReferenceTests(SharedNode shared) : IClassFixture<Share
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Get, $"{path}/events/%233")).Status);
 
         var replayed = await _node.OkAsync(HttpMethod.Post, $"{path}/replay", """{"events":["#1","first","#2","#3"]}""");
-        Assert.Equal((2, """["#3"]"""), (replayed.GetProperty("queued").GetInt32(), replayed.GetProperty("not_found").GetRawText()));
+        Assert.Equal((1, """["#3"]"""), (replayed.GetProperty("queued").GetInt32(), replayed.GetProperty("not_found").GetRawText()));
+        Assert.Equal(1, replayed.GetProperty("already_queued").GetInt32());
         Assert.Equal("first undelivered", await DescribeAsync(1));
 
         async Task<string> DescribeAsync(int number)

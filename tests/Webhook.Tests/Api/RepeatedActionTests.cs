@@ -56,7 +56,7 @@ public sealed class RepeatedActionTests(SharedNode shared) : IClassFixture<Share
         await PostAsync("pause");
         var replay = SelectBoth(selection);
 
-        Assert.Equal((2, 2), (await ReplayAsync(replay), await ReplayAsync(replay)));
+        Assert.Equal((2, 0), (await ReplayAsync(replay), await ReplayAsync(replay)));
 
         Assert.Equal(2, await CountAsync("undelivered"));
         await PostAsync("resume");

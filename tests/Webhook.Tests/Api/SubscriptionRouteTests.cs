@@ -77,6 +77,7 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
         new("DELETE", "/links", null, NotFound, "204"),
         new("POST", "/link", """{"invite":true}""", "200", "409 conflict"),
         new("DELETE", "", null, NotFound, "200"),
+        new("POST", "/remove", null, NotFound, "200"),
         new("PUT", "", Settings, "201", "201"),
     ];
 

@@ -41,7 +41,7 @@ public sealed class ClusterRecordTests : TestKit
         new EndpointChecked(
             [new CheckResult("wrong_signature", "Refuses a wrong signature", false, false, 200, "Verify the signature.")],
             "Anyone can submit a result."),
-        new CancelSubscription(Id), new PauseSubscription(Id), new ResumeSubscription(Id),
+        new CancelSubscription(Id), new PauseSubscription(Id), new ResumeSubscription(Id), new RemoveSubscription(Id),
         new ReplayParkedEvents(Id, ["event-1"]),
         new ReplayDeliveredEvent(Id, "event-1", Payload),
         new DropEvent(Id, "event-1"), new EraseEvents(Id, ["event-1"]), new SendTest(Id), new DeleteExpired(Id, At), new ExpiredDeleted(Id),
@@ -242,6 +242,8 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", new EventList([Event with { Lesson = new LessonSummary("1000", "Fire safety") }], null), "lesson");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-1", Payload) { ReadAt = 9 }, "read");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-1", Payload) { ReadAt = 9, AcceptedAt = At }, "accepted");
+        GoldenFile.Check(
+            ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-2", Payload) { IsInRange = true, After = "event-1" }, "range");
         GoldenFile.Check(
             ClusterRecords.Table,
             "cluster",

@@ -62,7 +62,8 @@ internal static class EventEndpoints
             .WithName("DropEvents").Requires(Operation.Drop).WithSummary("Drop several events")
             .WithDescription(
                 "Permanently deletes queued or parked events. Select them by id or sequence number (`#17`) with `events`, or all "
-                    + "parked events with `\"all\": true`.")
+                    + "parked events with `\"all\": true`. Add `only_parked` to keep listed events that are queued, as after "
+                    + "a replay; `not_found` then lists them too.")
             .Accepts<DropBody>("application/json").Produces<EventsDropped>().ProducesProblem(StatusCodes.Status404NotFound);
     }
 
@@ -162,16 +163,21 @@ internal static class EventEndpoints
 
     private static async Task<IResult> DropManyAsync(string id, HttpContext context, Caller caller, EventOperations operations)
     {
-        var (body, problem) = await EventSelection.ReadBodyAsync(context, "events", "all");
+        var (body, problem) = await EventSelection.ReadBodyAsync(context, "events", "all", "only_parked");
         if (problem is not null)
         {
             return problem;
         }
 
+        if (!JsonBody.TryReadFlag(body, "only_parked", out var onlyParked))
+        {
+            return Problem.Invalid("only_parked", "Expected true or false.");
+        }
+
         return (EventSelection.GetField(body, "events"), EventSelection.GetField(body, "all")) switch
         {
             ({ } events, null) => EventSelection.Read(events, out var references)
-                ?? ApiResults.From(await operations.DropManyAsync(caller, id, references, context.RequestAborted)),
+                ?? ApiResults.From(await operations.DropManyAsync(caller, id, references, onlyParked, context.RequestAborted)),
             (null, { ValueKind: JsonValueKind.True }) =>
                 ApiResults.From(await operations.DropParkedAsync(caller, id, null, context.RequestAborted)),
             (null, not null) => Problem.Invalid("all", "Expected true. To drop specific events, list their ids in events."),
@@ -180,5 +186,5 @@ internal static class EventEndpoints
     }
 
     /// <summary>Selects the events to drop. Give exactly one of <c>events</c> and <c>all</c>.</summary>
-    private sealed record DropBody(IReadOnlyList<string>? Events = null, bool? All = null);
+    private sealed record DropBody(IReadOnlyList<string>? Events = null, bool? All = null, bool? OnlyParked = null);
 }

@@ -19,7 +19,8 @@ internal static class ReplayEndpoint
                 "Queues events again. Select them by id or sequence number (`#17`) with `events`, all parked events with "
                     + "`\"all\": true`, or a time range with `since` and `until`. A time range includes delivered and "
                     + "filtered events, and applies the current filter. Add `only_filtered` to replay only the events that a "
-                    + "filter left out, or `dry_run` to only count them.")
+                    + "filter left out, or `dry_run` to only count them. A time range leaves half of the queue free for new "
+                    + "events. If it stops early, the error or the audit log says how far it got.")
             .Accepts<ReplayBody>("application/json").Produces<Replayed>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
 

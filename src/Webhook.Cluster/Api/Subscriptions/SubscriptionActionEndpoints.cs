@@ -10,7 +10,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary><c>/v1/subscriptions/{id}/…</c>: pause, resume, test, check, and attempts.</summary>
+/// <summary><c>/v1/subscriptions/{id}/…</c>: pause, resume, remove, test, check, and attempts.</summary>
 internal static class SubscriptionActionEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
@@ -25,6 +25,14 @@ internal static class SubscriptionActionEndpoints
             .WithDescription(
                 "Ends a pause or a suspension, retries immediately, and resets the retry count. Only operators can end a pause; "
                     + "a `helpdesk` key gets 409.")
+            .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status409Conflict);
+        routes.MapPost("/{id}/remove", RemoveAsync)
+            .WithName("RemoveSubscription").Requires(Operation.Remove).WithSummary("Remove a former customer")
+            .WithDescription(
+                "Deletes a cancelled subscription's settings, secrets, contact, attempts and events, and revokes its links. "
+                    + $"The id stays taken, by a cancelled subscription with the URL `{RemovalRules.Url}`. You can repeat the "
+                    + "request. If the subscription is not cancelled, the response is 409.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/test", TestAsync)
@@ -63,6 +71,9 @@ internal static class SubscriptionActionEndpoints
     private static async Task<IResult> ResumeAsync(
         string id, HttpContext context, Caller caller, SubscriptionOperations operations) =>
         ApiResults.From(await operations.ResumeAsync(caller, id, unlessPaused: false, context.RequestAborted), context.User);
+
+    private static async Task<IResult> RemoveAsync(string id, HttpContext context, Caller caller, RemovalOperation removal) =>
+        ApiResults.From(await removal.RunAsync(caller, id), context.User);
 
     private static async Task<IResult> TestAsync(string id, Caller caller, SubscriptionOperations operations) =>
         ApiResults.From(await operations.TestAsync(caller, id), sent => Results.Ok(TestReport.From(sent)));

@@ -58,14 +58,22 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
                 $"Settings saved. {From(email, From).Text} {saved.View.Warning}".TrimEnd(), saved.View.ErrorKind)
             : From(saved.View, "Changes saved.");
 
-    internal static ChangeResult From(Replayed replayed) => replayed switch
+    internal static ChangeResult From(Replayed replayed)
     {
-        { NotFound: { Count: > 0 } gone } => new(
-            Severity.Warning,
-            $"{DisplayText.Format(replayed.Queued, "event")} queued for replay. {DisplayText.Format(gone.Count, "event")} "
-                + "could not be replayed: payloads are deleted when an event is discarded, or a few days after delivery."),
-        _ => From(replayed, ReplayProgress.DescribeExpired(replayed)),
-    };
+        if (replayed.HasMore)
+        {
+            // A count would be out of date within a second. LastReplay shows the final count.
+            return new(Severity.Info, "Replay started. It continues in the background, and the event list shows how it ends.");
+        }
+
+        var missing = DescribeNotFound(replayed.NotFound) ?? ReplayProgress.DescribeExpired(replayed);
+        string?[] sentences =
+        [
+            $"{DisplayText.Format(replayed.Queued, "event")} queued for replay.", ReplayProgress.DescribeAlreadyQueued(replayed),
+            missing, ReplayProgress.DescribeFiltered(replayed),
+        ];
+        return new(missing is null ? Severity.Success : Severity.Warning, string.Join(' ', sentences.OfType<string>()));
+    }
 
     /// <summary>Describes a discard. <paramref name="confirmed"/> is the number of events that its question named.</summary>
     internal static ChangeResult From(EventsDropped dropped, int confirmed)
@@ -100,14 +108,11 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         var result => new(Severity.Error, $"Test failed: {result.Error ?? $"{StatusOf(result)}."}", result.ErrorKind),
     };
 
-    private static ChangeResult From(Replayed replayed, string? expired) => new(
-        expired is not null ? Severity.Warning : replayed.HasMore ? Severity.Info : Severity.Success,
-        $"{DisplayText.Format(replayed.Queued, "event")} queued for replay"
-            + (replayed.HasMore
-                ? " so far; the rest will follow in the background. If any are still missing later, replay again."
-                : ".")
-            + $" {expired}".TrimEnd()
-            + $" {ReplayProgress.DescribeFiltered(replayed)}".TrimEnd());
+    private static string? DescribeNotFound(IReadOnlyList<string> ids) =>
+        ids.Count == 0
+            ? null
+            : $"{DisplayText.Format(ids.Count, "event")} could not be replayed: {string.Join(", ", ids)}. Payloads are deleted "
+                + "when an event is discarded, or a few days after delivery.";
 
     private static string StatusOf(PostResult result) =>
         result.Status is { } status ? HttpStatusText.Describe(status) : "No response";

@@ -63,15 +63,14 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     /// <summary>
     /// Returns the events that were delivered in a time range, or filtered in it and not replayed since, oldest first. An event's
-    /// payload is empty if it has expired. Deliveries for which <paramref name="hasPayload"/> is true are skipped, because
-    /// reading a replay's copy of the payload takes a query.
+    /// payload is empty if it has expired. Deliveries for which <paramref name="hasPayload"/> is true are skipped.
     /// </summary>
-    public async IAsyncEnumerable<EventAccepted> ReplayableAsync(
+    public async IAsyncEnumerable<ReplayableEvent> ReplayableAsync(
         string subscriptionId, GenerationStart start, ReplayRange range, Func<AttemptRecord, bool> hasPayload,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         ReplayRecords? replayed = null;
-        await foreach (var (record, e) in OutcomesAsync(
+        await foreach (var (record, at, e) in OutcomesAsync(
             subscriptionId, start, range.Since, range.Until,
             (_, attempt) => !range.OnlyFiltered && range.Includes(attempt.EndedAt) && !hasPayload(attempt),
             filtered => range.Includes(filtered.At), cancellation))
@@ -85,7 +84,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 }
             }
 
-            yield return e;
+            yield return new ReplayableEvent(e, at);
         }
     }
 
@@ -160,7 +159,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         var from = events.Values.Min();
         var missing = events.ToDictionary(StringComparer.Ordinal);
-        await foreach (var (_, delivered) in OutcomesAsync(
+        await foreach (var (_, _, delivered) in OutcomesAsync(
                 subscriptionId, new GenerationStart(from), since: null, until: DateTimeOffset.MaxValue,
                 (record, a) => record >= missing.GetValueOrDefault(a.EventId, long.MaxValue), _ => false, cancellation))
         {
@@ -240,7 +239,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     /// Returns matching deliveries and filtered events, oldest first, except for events that were dropped later. A deleted
     /// payload is empty. The scan begins at <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
     /// </summary>
-    private async IAsyncEnumerable<(long Record, EventAccepted Event)> OutcomesAsync(
+    private async IAsyncEnumerable<(long Record, DateTimeOffset At, EventAccepted Event)> OutcomesAsync(
         string subscriptionId, GenerationStart start, DateTimeOffset? since, DateTimeOffset until,
         Func<long, AttemptRecord, bool> matches, Func<EventAccepted, bool> matchesFiltered,
         [EnumeratorCancellation] CancellationToken cancellation)
@@ -250,43 +249,44 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             : start.Record;
         // A drop hides all earlier acceptances and replays of the event, even if their POST completed after the drop.
         var dropped = await FindRemovedAsync(subscriptionId, start, first, cancellation);
-        // Cache the last acceptance record, because events accepted together are usually delivered consecutively.
-        (long At, IReadOnlyList<SubscriptionEvent> Parts) accepted = (0, []);
-        await foreach (var row in journal.ReadAsync(new(subscriptionId, first, long.MaxValue, Outcomes), cancellation))
+        await foreach (var (page, _) in journal.PagesAsync(new(subscriptionId, first, long.MaxValue, Outcomes), cancellation))
         {
-            var parts = ReadParts(row);
-            if (parts[0].At - JournalReader.ClockMargin >= until)
+            // Deliveries are recorded within seconds, so no later record can be in range.
+            var records = page.Select(row => (row.Record, Parts: ReadParts(row)))
+                .TakeWhile(r => r.Parts[0].At - JournalReader.ClockMargin < until)
+                .ToList();
+            var known = records.ToDictionary(r => r.Record, r => r.Parts);
+            // A record can hold many deliveries, so their payloads are read in chunks.
+            foreach (var chunk in records.SelectMany(r => OutcomesIn(r.Record, r.Parts)).Where(IsWanted).Chunk(PageSize))
             {
-                // Deliveries are recorded within seconds, so no later record can be in range.
+                var missing = chunk.Where(o => o.Copy is null).Select(o => o.PayloadRecord).Where(n => !known.ContainsKey(n));
+                var read = await ReadPayloadRecordsAsync(subscriptionId, [.. missing.Distinct()], cancellation);
+                // The caller may have received an earlier outcome of the same event meanwhile.
+                foreach (var outcome in chunk.Where(IsWanted))
+                {
+                    var parts = known.GetValueOrDefault(outcome.PayloadRecord) ?? read.GetValueOrDefault(outcome.PayloadRecord);
+                    var found = outcome.ToEvent(parts ?? []);
+                    if (!dropped.Contains(found.EventId, found.At, outcome.PayloadRecord))
+                    {
+                        yield return (outcome.Record, outcome.Attempt?.EndedAt ?? found.At, found);
+                    }
+                }
+            }
+
+            if (records.Count < page.Count)
+            {
                 yield break;
             }
-
-            foreach (var delivery in parts.OfType<EventsDelivered>().SelectMany(d => d.Deliveries)
-                    .Where(d => matches(row.Record, d.Attempt)))
-            {
-                var at = delivery.Attempt.PayloadRecord;
-                var late = GetLateCopy(delivery);
-                if (late is null && accepted.At != at)
-                {
-                    accepted = (at, await ReadPayloadRecordAsync(subscriptionId, at, cancellation));
-                }
-
-                var found = late
-                    ?? FindPayload(accepted.Parts, delivery.Attempt.EventId)
-                    ?? new EventAccepted(delivery.Attempt.EventId, default, default);
-                if (!dropped.Contains(found.EventId, found.At, at))
-                {
-                    yield return (row.Record, found with { Number = delivery.Attempt.Number });
-                }
-            }
-
-            foreach (var e in FilteredIn(parts).Where(matchesFiltered)
-                .Where(e => !dropped.Contains(e.EventId, e.At, row.Record)))
-            {
-                yield return (row.Record, e);
-            }
         }
+
+        bool IsWanted(PastOutcome outcome) =>
+            outcome.Attempt is { } attempt ? matches(outcome.Record, attempt) : matchesFiltered(outcome.Copy!);
     }
+
+    private static IEnumerable<PastOutcome> OutcomesIn(long record, IReadOnlyList<SubscriptionEvent> parts) =>
+        parts.OfType<EventsDelivered>().SelectMany(d => d.Deliveries)
+            .Select(d => new PastOutcome(record, d.Attempt, GetLateCopy(d)))
+            .Concat(FilteredIn(parts).Select(e => new PastOutcome(record, Attempt: null, e)));
 
     private async Task<EventList> FindDeliveredAsync(
         string subscriptionId, GenerationStart start, EventFilter filter, long to, int limit, CancellationToken cancellation)
@@ -463,14 +463,31 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         }
     }
 
-    private async Task<IReadOnlyList<SubscriptionEvent>> ReadPayloadRecordAsync(
-        string subscriptionId,
-        long at,
-        CancellationToken cancellation
-    ) =>
-        await journal.FirstAsync(new(subscriptionId, at, at, JournalRecords.WithPayloads), cancellation) is { } row
-            ? ReadParts(row)
-            : [];
+    private async Task<Dictionary<long, IReadOnlyList<SubscriptionEvent>>> ReadPayloadRecordsAsync(
+        string subscriptionId, IReadOnlyCollection<long> numbers, CancellationToken cancellation)
+    {
+        var rows = numbers.Count == 0 ? [] : await journal.RowsAsync(subscriptionId, numbers, cancellation);
+        return rows.Where(row => JournalRecords.WithPayloads.Contains(row.Manifest)).ToDictionary(row => row.Record, ReadParts);
+    }
+
+    /// <param name="Record">The record of the outcome.</param>
+    /// <param name="Attempt">The delivery; null for a filtered event.</param>
+    /// <param name="Copy">The event, if that record contains its payload.</param>
+    private sealed record PastOutcome(long Record, AttemptRecord? Attempt, EventAccepted? Copy)
+    {
+        public long PayloadRecord => Attempt?.PayloadRecord ?? Record;
+
+        public EventAccepted ToEvent(IReadOnlyList<SubscriptionEvent> payloadRecord)
+        {
+            if (Attempt is null)
+            {
+                return Copy!;
+            }
+
+            var found = Copy ?? FindPayload(payloadRecord, Attempt.EventId) ?? new(Attempt.EventId, default, default);
+            return found with { Number = Attempt.Number };
+        }
+    }
 
     /// <summary>What the event list shows about an event. <c>At</c> is null if only the time of a replay is known.</summary>
     private sealed record Acceptance(DateTimeOffset? At, int Bytes, EventFields Fields, DateTimeOffset? CompletedAt)

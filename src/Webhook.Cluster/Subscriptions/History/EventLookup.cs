@@ -27,6 +27,9 @@ internal sealed class EventLookup
     /// </summary>
     private const int MaxWindowsAfterGap = 3;
 
+    /// <summary>An event has up to two records, so this fills a page.</summary>
+    private const int EventsPerQuery = 50;
+
     private static readonly string[] Drops = [JournalRecords.EventDropped, JournalRecords.EventsErased];
     private static readonly string[] Mentions =
         [.. JournalRecords.WithPersonalData.Except(JournalRecords.Summaries).Union(Drops)];
@@ -109,13 +112,20 @@ internal sealed class EventLookup
             dropped.Add(row);
         }
 
-        foreach (var e in events)
+        foreach (var chunk in events.Chunk(EventsPerQuery))
         {
-            var rows = await _journal.RowsAsync(_id, [e.Record, e.PayloadRecord], cancellation);
-            if (FindPayload([.. rows.Where(r => Mentions.Contains(r.Manifest)).SelectMany(ReadParts)], e.EventId) is { } stored
-                && !dropped.Contains(e.EventId, stored.At, e.PayloadRecord))
+            var numbers = chunk.SelectMany(e => new[] { e.Record, e.PayloadRecord }).Distinct().ToList();
+            var records = (await _journal.RowsAsync(_id, numbers, cancellation))
+                .Where(r => Mentions.Contains(r.Manifest))
+                .ToDictionary(r => r.Record, ReadParts);
+            foreach (var e in chunk)
             {
-                yield return stored with { Number = e.Number };
+                var stored = FindPayload(records.GetValueOrDefault(e.PayloadRecord, []), e.EventId)
+                    ?? FindPayload(records.GetValueOrDefault(e.Record, []), e.EventId);
+                if (stored is not null && !dropped.Contains(e.EventId, stored.At, e.PayloadRecord))
+                {
+                    yield return stored with { Number = e.Number };
+                }
             }
         }
     }

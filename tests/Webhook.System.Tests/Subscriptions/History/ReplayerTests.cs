@@ -96,7 +96,7 @@ public sealed class ReplayerTests
         };
         node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.Zero;
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/replay", JsonSerializer.Serialize(new { since = begin }));
-        await node.AwaitAsync("customer-1", view => view.GetProperty("undelivered").GetInt32() > limit / 2, "the replay waits for room");
+        await node.AwaitAsync("customer-1", view => view.GetProperty("undelivered").GetInt32() == limit / 2, "the replay waits for room");
         await node.SendAsync("customer-1", "new");
         answers.Set();
         await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == (6 * limit) + 1, "all are delivered again, and the new one");

@@ -98,7 +98,7 @@ public sealed class ErasureScopeTests(OwnNode own) : IClassFixture<OwnNode>
         var replayable = await new EventHistory(new JournalReader(database))
             .ReplayableAsync("a", new(1), new(SimulatedJournal.Start, journal.Now.AddHours(1)), _ => false, default)
             .ToListAsync();
-        Assert.Equal(Payload($"learner-{3 - erased}"), Encoding.UTF8.GetString(Assert.Single(replayable).Payload.Span));
+        Assert.Equal(Payload($"learner-{3 - erased}"), Encoding.UTF8.GetString(Assert.Single(replayable).Event.Payload.Span));
         await AssertStatementAsync();
         journal.Now += TimeSpan.FromDays(5);
         await journal.SweepAsync();

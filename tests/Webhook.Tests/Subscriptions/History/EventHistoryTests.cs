@@ -172,10 +172,10 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     public async Task Time_range_contains_the_events_delivered_in_it()
     {
         var all = await _history.ReplayableAsync("a", new(1), new(At, At.AddMinutes(1)), _ => false, default)
-            .Select(e => e.EventId).ToListAsync();
+            .Select(e => e.Event.EventId).ToListAsync();
         Assert.Equal(["event-1", "event-2", "event-4", "event-6", "event-7", "event-9", "event-10"], all);
         var first = await _history.ReplayableAsync("a", new(1), new(At, At.AddSeconds(2)), _ => false, default)
-            .Select(e => e.EventId).ToListAsync();
+            .Select(e => e.Event.EventId).ToListAsync();
         Assert.Equal(["event-1"], first);
     }
 
@@ -218,7 +218,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
         var replayable = await _history.ReplayableAsync("b", new(1), new(At, At.AddMinutes(1)), _ => false, default)
             .ToListAsync();
 
-        Assert.Equal("event-2", Assert.Single(replayable).EventId);
+        Assert.Equal("event-2", Assert.Single(replayable).Event.EventId);
     }
 
     private async Task<EventTrail> ReadTrailAsync(string eventId, long payloadRecord)

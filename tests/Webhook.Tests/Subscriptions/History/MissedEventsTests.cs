@@ -51,7 +51,7 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
     }
 
     [Fact]
-    public async Task A_replay_that_fills_the_queue_says_that_it_queued_only_some_events()
+    public async Task A_replay_that_fills_the_queue_says_how_many_events_it_queued()
     {
         const string route = "/v1/subscriptions/missed-3";
         var node = shared.Node;
@@ -66,9 +66,9 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
         }
 
         var (_, partial) = await node.CallAsync(HttpMethod.Post, $"{route}/replay", JsonSerializer.Serialize(new { events }));
-        Assert.Matches("^Only some .*full", partial.GetProperty("detail").GetString());
+        Assert.Matches("5 events.*full", partial.GetProperty("detail").GetString());
         var (_, none) = await node.CallAsync(HttpMethod.Post, $"{route}/replay", """{"events":["f"]}""");
-        Assert.Matches("^The queue is full", none.GetProperty("detail").GetString());
+        Assert.Matches("^The queue .*full", none.GetProperty("detail").GetString());
         await node.OkAsync(HttpMethod.Delete, route);
     }
 

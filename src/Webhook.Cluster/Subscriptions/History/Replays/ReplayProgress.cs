@@ -1,14 +1,26 @@
 using System.Collections.Concurrent;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>What a time range replay has queued and left out so far.</summary>
-internal sealed class ReplayProgress
+/// <summary>What a replay has queued and left out so far.</summary>
+public sealed class ReplayProgress
 {
     private readonly ConcurrentDictionary<(string EventId, long Number), bool> _expired = new();
 
     public int Queued { get; set; }
+
+    public int AlreadyQueued { get; set; }
+
+    /// <summary>The part of a time range that may have events which are not queued yet; null for a replay by id.</summary>
+    public ReplayRange? Rest { get; set; }
+
+    /// <summary>Why the replay stopped before its request ended; null if it did not.</summary>
+    public CommandRejected? Stop { get; private set; }
+
+    /// <summary>Set if the replay outlasts its request. Gives the reason for an early stop, or null, and never fails.</summary>
+    public Task<CommandRejected?>? Background { get; set; }
 
     /// <summary>How many events the current filter has left out.</summary>
     public int Filtered { get; set; }
@@ -16,6 +28,11 @@ internal sealed class ReplayProgress
     public DateTimeOffset? UncountedUntil { get; set; }
 
     public DateTimeOffset? OldestFilteredAt { get; set; }
+
+    public static string? DescribeAlreadyQueued(Replayed replayed) =>
+        replayed.AlreadyQueued == 0
+            ? null
+            : $"{CountText.Count(replayed.AlreadyQueued, "event was", "events were")} already queued.";
 
     /// <summary>Says what the current filter left out of a replay; null if nothing.</summary>
     public static string? DescribeFiltered(Replayed replayed) => replayed.Filtered switch
@@ -40,6 +57,34 @@ internal sealed class ReplayProgress
         };
     }
 
+    public void Add(Replayed reply)
+    {
+        Queued += reply.Queued;
+        AlreadyQueued += reply.AlreadyQueued;
+    }
+
+    /// <summary>Says why the replay stopped, and how to continue it.</summary>
+    public string DescribeStop(CommandRejected reason)
+    {
+        if (Rest is not { } rest || Queued + AlreadyQueued == 0)
+        {
+            return reason.Detail;
+        }
+
+        // The format cuts off ticks, which must not shorten the range.
+        var until = rest.Until.AddTicks(TimeSpan.TicksPerMillisecond - 1);
+        return $"{reason.Detail} To queue the rest, repeat the replay from {rest.Since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff}Z "
+            + $"until {until.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff}Z.";
+    }
+
+    /// <summary>Notes the reason for an early stop, and returns it with how far the replay got.</summary>
+    public CommandRejected StopBecause(CommandRejected reason)
+    {
+        Stop = reason;
+        var count = Queued == 0 ? "" : $"The replay stopped after queueing {CountText.Count(Queued, "event")}. ";
+        return reason with { Detail = count + DescribeStop(reason) };
+    }
+
     public void AddExpired(string eventId, long number)
     {
         if (_expired.Count < Replayer.MaxCount)
@@ -55,13 +100,15 @@ internal sealed class ReplayProgress
     {
         var reply = new Replayed(Queued, [])
         {
+            AlreadyQueued = AlreadyQueued,
             Expired = _expired.Count,
             Filtered = Filtered,
             UncountedUntil = UncountedUntil,
             OldestFilteredAt = OldestFilteredAt,
             HasMore = more is not null,
         };
-        var detail = string.Join(' ', new[] { DescribeExpired(reply), DescribeFiltered(reply), more }.OfType<string>());
+        string?[] notes = [DescribeAlreadyQueued(reply), DescribeExpired(reply), DescribeFiltered(reply), more];
+        var detail = string.Join(' ', notes.OfType<string>());
         return reply with { Detail = detail.Length > 0 ? detail : null };
     }
 }

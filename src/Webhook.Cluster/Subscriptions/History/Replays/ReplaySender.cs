@@ -6,9 +6,16 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Requeues delivered events, throttled so that the subscription's queue does not fill up.</summary>
-internal sealed class ReplaySender(SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown)
+/// <summary>Requeues one replay's past events in order, except for those that are dropped or erased meanwhile.</summary>
+/// <remarks>
+/// <c>readAt</c> is the subscription's latest record when the search for the events started. The replay of a time range waits out
+/// shard moves, database outages and a large backlog, since it can continue in the background.
+/// </remarks>
+internal sealed class ReplaySender(
+    SubscriptionClient client, EventHistory history, NodeShutdown shutdown, string id, long? readAt, ReplayProgress progress)
 {
+    public static readonly CommandRejected ShuttingDown = new(CommandError.Unavailable, null, "The node is shutting down.");
+
     /// <summary>The maximum number of replay commands in flight. They arrive in order and share journal writes.</summary>
     private const int MaxInFlight = 32;
 
@@ -27,147 +34,176 @@ internal sealed class ReplaySender(SubscriptionClient client, EventHistory histo
     /// <summary>How long a caller waits in total for events with the same id to be delivered.</summary>
     private static readonly TimeSpan MaxIdWait = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan IdPollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Requeues delivered events in order, except for those that are dropped or erased meanwhile.</summary>
-    /// <param name="id">The subscription id.</param>
-    /// <param name="events">The events to replay.</param>
-    /// <param name="readAt">The subscription's latest record when the search for the events started.</param>
-    /// <param name="isBackground">
-    /// Whether to wait out shard moves, database outages and a large backlog, since no caller is waiting.
-    /// </param>
-    /// <param name="queued">Called for each queued event.</param>
+    /// <summary>How far the journal's order can differ from the order of the events' times.</summary>
+    private static readonly TimeSpan MaxDisorder = TimeSpan.FromMinutes(1);
+
+    private readonly List<long> _skipped = [];
+    private readonly Stopwatch _idWait = new();
+    private Removals _removals = new(readAt, new RemovedEvents());
+    private CommandRejected? _stop;
+
+    /// <summary>The earliest time among the events that were read, but not queued.</summary>
+    private DateTimeOffset _firstLeft = DateTimeOffset.MaxValue;
+
+    /// <summary>Called for each event that was queued, or that was in the queue already.</summary>
+    public Action<EventAccepted>? OnQueued { get; init; }
+
+    private bool IsRange => progress.Rest is not null;
+
     /// <returns>The rejection that stopped the replay or that names skipped events; null if all were queued.</returns>
-    public async Task<CommandRejected?> QueueAsync(
-        string id, IAsyncEnumerable<EventAccepted> events, long? readAt, bool isBackground, Action<ReplayDeliveredEvent> queued)
+    public async Task<CommandRejected?> QueueAsync(IAsyncEnumerable<ReplayableEvent> events)
     {
-        var inFlight = new Queue<(ReplayDeliveredEvent Command, Task<Result<Replayed>> Reply)>();
-        TimeSpan? timeout = isBackground ? BackgroundTimeout : null;
-        // WaitForCapacityAsync keeps half the queue free. Events in flight or sent between checks use at most a quarter.
-        var maxInFlight = Math.Clamp(policy.EventLimit / 8, 1, MaxInFlight);
-        var checkInterval = Math.Clamp(policy.EventLimit / 8, 1, 500);
-        var count = 0;
-        var hasQueued = false;
-        var skipped = new List<long>();
-        var idWait = new Stopwatch();
-        var removals = new Removals(readAt, new RemovedEvents());
-        await foreach (var delivered in events)
+        await foreach (var batch in events.Chunk(MaxInFlight))
         {
-            count++;
-            if (isBackground && count % checkInterval == 0)
+            if (_stop is null)
             {
-                await WaitForCapacityAsync(id);
+                // An exception leaves this estimate.
+                SetRest(Earlier(_firstLeft, batch[0].At) - MaxDisorder);
+                await SendAsync(batch);
             }
-
-            var command = new ReplayDeliveredEvent(id, delivered.EventId, delivered.Payload)
+            else if (IsRange && batch[0].At - MaxDisorder <= _firstLeft)
             {
-                ReadAt = readAt,
-                AcceptedAt = delivered.At == default ? null : delivered.At,
-                Number = delivered.Number,
-            };
-            inFlight.Enqueue((command, client.AskAsync(command, CancellationToken.None, timeout)));
-            if (inFlight.Count == maxInFlight && await AwaitReplyAsync(inFlight.Dequeue()) is { } rejected)
+                // Read on, to find where the rest of the range starts.
+                _firstLeft = Earlier(_firstLeft, batch.Min(e => e.At));
+            }
+            else
             {
-                return rejected;
+                break;
             }
         }
 
-        while (inFlight.TryDequeue(out var last))
+        SetRest(_firstLeft);
+        return _stop ?? (_skipped.Count == 0 ? null : DescribeSkipped());
+    }
+
+    private static DateTimeOffset Earlier(DateTimeOffset a, DateTimeOffset b) => a < b ? a : b;
+
+    private void SetRest(DateTimeOffset since)
+    {
+        if (progress.Rest is { } rest && rest.Includes(since))
         {
-            if (await AwaitReplyAsync(last) is { } rejected)
-            {
-                return rejected;
-            }
-        }
-
-        return skipped.Count == 0 ? null : DescribeSkipped(skipped, count);
-
-        async Task<CommandRejected?> AwaitReplyAsync((ReplayDeliveredEvent Command, Task<Result<Replayed>> Reply) request)
-        {
-            var command = request.Command;
-            var reply = await RetryAsync(command, await request.Reply);
-            while (reply.Rejection == ReplayRules.Outdated)
-            {
-                if (removals.CheckedAt == command.ReadAt)
-                {
-                    if (await FindRemovalsAsync(id, readAt!.Value) is not { } latest)
-                    {
-                        break;
-                    }
-
-                    removals = latest;
-                }
-
-                if (removals.Events.Contains(command.EventId, command.AcceptedAt, readAt!.Value))
-                {
-                    return null;
-                }
-
-                command = command with { ReadAt = removals.CheckedAt };
-                reply = await RetryAsync(command, await client.AskAsync(command, CancellationToken.None, timeout));
-            }
-
-            if (reply.Rejection == ReplayRules.IdInUse)
-            {
-                skipped.Add(command.Number);
-                return null;
-            }
-
-            if (reply.Rejection is { } rejected)
-            {
-                return hasQueued ? rejected with { Detail = $"Only some events were queued. {rejected.Detail}" } : rejected;
-            }
-
-            hasQueued = true;
-            queued(command);
-            return null;
-        }
-
-        async Task<Result<Replayed>> RetryAsync(ReplayDeliveredEvent command, Result<Replayed> reply)
-        {
-            for (var i = 0;
-                isBackground
-                    && i < MaxRetries
-                    && reply.Rejection is { Reason: CommandError.Unavailable }
-                    && !shutdown.Begun.IsCancellationRequested;
-                i++)
-            {
-                await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
-                reply = await client.AskAsync(command, CancellationToken.None, timeout);
-            }
-
-            while (reply.Rejection == ReplayRules.IdInUse
-                && (isBackground || idWait.Elapsed < MaxIdWait)
-                && await IsIdBeingFreedAsync(command))
-            {
-                idWait.Start();
-                await Task.Delay(IdPollInterval, CancellationToken.None);
-                reply = await client.AskAsync(command, CancellationToken.None, timeout);
-                idWait.Stop();
-            }
-
-            return reply;
+            progress.Rest = rest with { Since = since };
         }
     }
 
-    /// <summary>Returns null if the subscription did not reply, or was created empty after <paramref name="readAt"/>.</summary>
-    private async Task<Removals?> FindRemovalsAsync(string id, long readAt)
+    private async Task SendAsync(ReplayableEvent[] batch)
     {
+        var commands = Array.ConvertAll(batch, e => new ReplayDeliveredEvent(id, e.Event.EventId, e.Event.Payload)
+        {
+            ReadAt = readAt,
+            AcceptedAt = e.Event.At == default ? null : e.Event.At,
+            Number = e.Event.Number,
+            IsInRange = IsRange,
+        });
+        var chained = commands.Select((c, i) => IsRange && i > 0 ? c with { After = commands[i - 1].EventId } : c);
+        var replies = await Task.WhenAll(chained.Select(AskAsync));
+        for (var i = 0; i < batch.Length; i++)
+        {
+            // After a stop, the remaining replies still count.
+            var reply = _stop is null ? await SettleAsync(commands[i], replies[i]) : replies[i];
+            if (reply.Rejection is { } rejection)
+            {
+                NoteRejection(batch[i], rejection);
+            }
+            else if (reply.Value is { NotFound.Count: 0 } done)
+            {
+                progress.Add(done);
+                OnQueued?.Invoke(batch[i].Event);
+            }
+        }
+    }
+
+    private void NoteRejection(ReplayableEvent left, CommandRejected rejection)
+    {
+        _firstLeft = Earlier(_firstLeft, left.At);
+        if (rejection == ReplayRules.IdInUse)
+        {
+            _skipped.Add(left.Event.Number);
+        }
+        else
+        {
+            _stop ??= rejection;
+        }
+    }
+
+    private Task<Result<Replayed>> AskAsync(ReplayDeliveredEvent command) =>
+        client.AskAsync(command, CancellationToken.None, IsRange ? BackgroundTimeout : null);
+
+    /// <summary>Repeats a command until its reply is final. An event that was removed meanwhile is not found.</summary>
+    private async Task<Result<Replayed>> SettleAsync(ReplayDeliveredEvent command, Result<Replayed> reply)
+    {
+        var retries = 0;
+        var hasWaitedForRoom = false;
+        while (reply.Rejection is { } rejection)
+        {
+            if (IsRange && shutdown.Begun.IsCancellationRequested)
+            {
+                return ShuttingDown;
+            }
+
+            if (rejection == ReplayRules.NoRoomYet)
+            {
+                // The first attempt may only have lacked its predecessor.
+                await Task.Delay(hasWaitedForRoom ? PollInterval : TimeSpan.Zero, CancellationToken.None);
+                hasWaitedForRoom = true;
+            }
+            else if (rejection == ReplayRules.Outdated && await CatchUpWithRemovalsAsync(command))
+            {
+                if (_removals.Events.Contains(command.EventId, command.AcceptedAt, readAt!.Value))
+                {
+                    return new Replayed(0, [command.EventId]);
+                }
+
+                command = command with { ReadAt = _removals.CheckedAt };
+            }
+            else if (rejection == ReplayRules.IdInUse
+                && (IsRange || _idWait.Elapsed < MaxIdWait)
+                && await IsIdBeingFreedAsync(command))
+            {
+                _idWait.Start();
+                await Task.Delay(PollInterval, CancellationToken.None);
+                _idWait.Stop();
+            }
+            else if (rejection.Reason == CommandError.Unavailable && IsRange && retries++ < MaxRetries)
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
+            }
+            else
+            {
+                break;
+            }
+
+            reply = await AskAsync(command);
+        }
+
+        return reply;
+    }
+
+    /// <summary>Returns false if the subscription did not reply, or was created empty since the replay started.</summary>
+    private async Task<bool> CatchUpWithRemovalsAsync(ReplayDeliveredEvent command)
+    {
+        if (_removals.CheckedAt != command.ReadAt)
+        {
+            return true;
+        }
+
         var reply = await client.AskAsync(new GetGenerationStart(id), CancellationToken.None);
         if (reply.Value is not { } start || start.Record > readAt)
         {
-            return null;
+            return false;
         }
 
-        return new Removals(start.Latest, await history.FindRemovedAsync(id, start, readAt + 1, CancellationToken.None));
+        _removals = new(start.Latest, await history.FindRemovedAsync(id, start, readAt!.Value + 1, CancellationToken.None));
+        return true;
     }
 
-    private static CommandRejected DescribeSkipped(List<long> skipped, int total) => ReplayRules.IdInUse with
+    private CommandRejected DescribeSkipped() => ReplayRules.IdInUse with
     {
-        Detail = $"Queued {total - skipped.Count} of {total} events. Each of the others has the same id as a queued or parked "
-            + "event, so replay it once that event is delivered: "
-            + string.Join(", ", skipped.Take(MaxNamed).Select(number => $"#{number}"))
-            + (skipped.Count > MaxNamed ? " and more." : "."),
+        Detail = "Some events have the same id as a queued or parked event, so replay them once that event is delivered: "
+            + string.Join(", ", _skipped.Take(MaxNamed).Select(number => $"#{number}"))
+            + (_skipped.Count > MaxNamed ? " and more." : "."),
     };
 
     /// <summary>Whether the other event with this id has left the subscription, or is on its way to the endpoint.</summary>
@@ -182,18 +218,6 @@ internal sealed class ReplaySender(SubscriptionClient client, EventHistory histo
             { Held: { State: EventFilter.Undelivered, NextDueAt: null } } => subscription.Value?.Phase == Phase.Delivering,
             _ => false,
         };
-    }
-
-    /// <summary>Waits while the queue is more than half full and still being delivered, to leave room for new events.</summary>
-    private async Task WaitForCapacityAsync(string id)
-    {
-        while (!shutdown.Begun.IsCancellationRequested
-            && await client.AskAsync(new GetSubscription(id), CancellationToken.None)
-                is { Value: { Phase: Phase.Delivering or Phase.Waiting } view }
-            && view.Undelivered + view.Parked > policy.EventLimit / 2)
-        {
-            await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
-        }
     }
 
     /// <summary>The events that were dropped or erased during a replay, up to the record <paramref name="CheckedAt"/>.</summary>

@@ -12,16 +12,20 @@ namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Replays events: parked events from the actor's state, delivered and filtered events from the journal.</summary>
 public sealed class Replayer(
-    SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown, TimeProvider clock,
-    ILogger<Replayer> log)
+    SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown, MemberVersions versions,
+    TimeProvider clock, ILogger<Replayer> log)
 {
-    /// <summary>The most events that a dry run counts. Equals the default queue limit.</summary>
+    /// <summary>The most expired or missed events that are counted.</summary>
     public const int MaxCount = 10_000;
+
+    /// <summary>The most events that a requested dry run counts.</summary>
+    public const int MaxDryRunCount = 100_000;
 
     /// <summary>Ids per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int ParkedBatchSize = 1_000;
 
-    private readonly ReplaySender _sender = new(client, history, policy, shutdown);
+    /// <summary>An older node would let a time range fill the queue.</summary>
+    private static readonly Version FirstToLeaveRoom = new(0, 21, 0);
 
     /// <summary>Running time range replays, by subscription id.</summary>
     private readonly ConcurrentDictionary<string, ReplayProgress> _running = new(StringComparer.Ordinal);
@@ -30,7 +34,7 @@ public sealed class Replayer(
     private readonly KeyedLock<string> _countTurns = new();
 
     /// <summary>How long a request waits for a time range replay before the replay continues in the background.</summary>
-    internal TimeSpan MaxWait { get; set; } = TimeSpan.FromSeconds(1);
+    internal TimeSpan MaxWait { get; set; } = TimeSpan.FromSeconds(3);
 
     public Task<Result<Replayed>> AllParkedAsync(string id, CancellationToken cancellation) =>
         client.AskAsync(new ReplayParkedEvents(id, null), cancellation);
@@ -39,22 +43,24 @@ public sealed class Replayer(
     /// Replays events by id or sequence number, whatever the filter says. Unknown events are listed in
     /// <see cref="Replayed.NotFound"/>. Nothing is replayed if the search for an event stops early.
     /// </summary>
-    public async Task<Result<Replayed>> ByIdAsync(string id, IReadOnlyList<string> references, CancellationToken cancellation)
+    public async Task<Result<Replayed>> ByIdAsync(
+        string id, IReadOnlyList<string> references, CancellationToken cancellation, ReplayProgress? progress = null)
     {
+        progress ??= new ReplayProgress();
         var start = await client.AskAsync(new GetGenerationStart(id), cancellation);
         if (start.IsRejected)
         {
             return start.Rejection;
         }
 
-        var held = new List<EventView>();
+        var held = new List<(string Reference, EventView Event)>();
         var past = new List<string>();
         foreach (var reference in references.Distinct(StringComparer.Ordinal))
         {
             switch (await EventResolver.FindHeldAsync(client, id, reference, cancellation))
             {
                 case { Value: { } view }:
-                    held.Add(view);
+                    held.Add((reference, view));
                     break;
                 case { Rejection: { } rejection and not { Reason: CommandError.NotFound, Field: CommandRejected.EventField } }:
                     return rejection;
@@ -71,36 +77,55 @@ public sealed class Replayer(
             return EventLookup.Incomplete with { Field = "events" };
         }
 
-        // Events that are already queued count as replayed.
-        var queued = held.Select(e => (e.EventId, e.Number)).ToHashSet();
-        var replayParked = new ReplayParkedEvents(id, held.ConvertAll(e => e.EventId));
-        if (await client.AskAsync(replayParked, cancellation) is { IsRejected: true } reply)
+        var distinct = held.Select(e => e.Event).DistinctBy(e => e.EventId).ToList();
+        var parked = distinct.Where(e => e.State == EventFilter.Parked).Select(e => e.EventId).ToList();
+        var reply = await client.AskAsync(new ReplayParkedEvents(id, parked), cancellation);
+        if (reply.IsRejected)
         {
             return reply;
         }
 
+        progress.Add(reply.Value);
+        progress.AlreadyQueued += distinct.Count - parked.Count;
+        var queued = new HashSet<(string EventId, long Number)>();
+        var sender = new ReplaySender(client, history, shutdown, id, start.Value.Latest, progress)
+        {
+            OnQueued = e => queued.Add((e.EventId, e.Number)),
+        };
         var payloads = lookup.ReadPayloadsAsync(
             [.. located.Values.OrderBy(e => e.Number).ThenBy(e => e.Record).DistinctBy(e => (e.EventId, e.Number))],
             cancellation);
-        var rejected = await _sender.QueueAsync(
-            id, payloads, start.Value.Latest, isBackground: false, e => queued.Add((e.EventId, e.Number)));
-        if (rejected is not null)
+        if (await sender.QueueAsync(payloads.Select(e => new ReplayableEvent(e, DateTimeOffset.MaxValue))) is { } rejected)
         {
-            return rejected;
+            return progress.StopBecause(rejected);
         }
 
-        var notFound = past.FindAll(reference =>
-            !located.TryGetValue(reference, out var e) || !queued.Contains((e.EventId, e.Number)));
-        return new Replayed(queued.Count, notFound) { Detail = notFound.Count == 0 ? null : EventHistory.NotFoundDetail };
+        List<string> notFound =
+        [
+            .. held.Where(e => reply.Value.NotFound.Contains(e.Event.EventId)).Select(e => e.Reference),
+            .. past.Where(reference => !located.TryGetValue(reference, out var e) || !queued.Contains((e.EventId, e.Number))),
+        ];
+        return new Replayed(progress.Queued, notFound)
+        {
+            AlreadyQueued = progress.AlreadyQueued,
+            Detail = notFound.Count == 0 ? null : EventHistory.NotFoundDetail,
+        };
     }
 
     /// <summary>
     /// Replays the events of a time range that pass the current filter. A slow replay returns the count so far, and continues in
     /// the background for as long as this node runs.
     /// </summary>
-    public async Task<Result<Replayed>> BetweenAsync(string id, ReplayRange range, CancellationToken cancellation)
+    public async Task<Result<Replayed>> BetweenAsync(
+        string id, ReplayRange range, CancellationToken cancellation, ReplayProgress? progress = null)
     {
-        var progress = new ReplayProgress();
+        if (versions.FindOlderThan(FirstToLeaveRoom) is not null)
+        {
+            return new CommandRejected(
+                CommandError.Conflict, null, "A time range cannot be replayed during this upgrade. Retry after the upgrade.");
+        }
+
+        progress ??= new ReplayProgress();
         if (_running.GetOrAdd(id, progress) is var other && !ReferenceEquals(other, progress))
         {
             return new CommandRejected(
@@ -108,7 +133,6 @@ public sealed class Replayer(
                 $"A time range replay is already running ({other.Queued} events queued so far). Wait for it to finish.");
         }
 
-        var continuesInBackground = false;
         try
         {
             var selection = await SelectAsync(id, range, progress, cancellation);
@@ -117,61 +141,71 @@ public sealed class Replayer(
                 return selection.Rejection;
             }
 
-            if (await ReplayParkedAsync(selection.Value, progress, cancellation) is { } rejection)
+            progress.Rest = selection.Value.Range;
+            var replay = Task.Run(() => ReplayRangeAsync(selection.Value, progress), CancellationToken.None);
+            if (await Task.WhenAny(replay, Task.Delay(MaxWait, CancellationToken.None)) == replay)
             {
-                return rejection;
+                return await replay is { } rejected ? progress.StopBecause(rejected) : progress.ToReply();
             }
 
-            if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not { Value: { } start })
-            {
-                return new CommandRejected(CommandError.Unavailable, null, "The subscription did not respond. Retry shortly.");
-            }
-
-            await FindExpiredAsync(selection.Value, start, progress, cancellation);
-            var delivered = Task.Run(
-                () =>
-                    _sender.QueueAsync(
-                        id,
-                        DistinctPastAsync(selection.Value, start, progress, shutdown.Begun),
-                        start.Latest,
-                        isBackground: true,
-                        _ => progress.Queued++),
-                CancellationToken.None);
-            continuesInBackground = await Task.WhenAny(delivered, Task.Delay(MaxWait, CancellationToken.None)) != delivered;
-            if (!continuesInBackground)
-            {
-                if (await delivered is { } rejected)
-                {
-                    return rejected;
-                }
-
-                // A sweep may have deleted more payloads before the replay reached them.
-                await FindExpiredAsync(selection.Value, start, progress, cancellation);
-                return progress.ToReply();
-            }
-
-            _ = FinishAsync(id, progress, delivered);
+            progress.Background = FinishAsync(id, progress, replay);
             return progress.ToReply(
-                "The replay continues in the background; the count shows the events queued so far. If this node stops before "
-                    + "the replay finishes, repeat the request.");
+                "The replay continues in the background, so this count is not final. The audit log and the subscription's event "
+                    + "list will show how it ends.");
         }
         finally
         {
-            if (!continuesInBackground)
+            if (progress.Background is null)
             {
                 _running.TryRemove(id, out _);
             }
         }
     }
 
-    /// <summary>Dry run of <see cref="BetweenAsync"/>: counts up to <see cref="MaxCount"/> events.</summary>
-    public async Task<Result<Replayed>> CountBetweenAsync(string id, ReplayRange range, CancellationToken cancellation)
+    /// <summary>Dry run of <see cref="BetweenAsync"/>: counts up to <paramref name="limit"/> events.</summary>
+    public async Task<Result<Replayed>> CountBetweenAsync(
+        string id, ReplayRange range, CancellationToken cancellation, int limit = MaxCount)
     {
         using var turn = await _countTurns.AcquireAsync(id, cancellation);
-        return await Task.Run(() => CountAsync(id, range, cancellation), cancellation);
+        return await Task.Run(() => CountAsync(id, range, limit, cancellation), cancellation);
     }
 
-    private async Task<Result<Replayed>> CountAsync(string id, ReplayRange range, CancellationToken cancellation)
+    /// <summary>Returns the reason for an early stop, or null.</summary>
+    private async Task<CommandRejected?> ReplayRangeAsync(Selection selection, ReplayProgress progress)
+    {
+        if (await ReplayParkedAsync(selection, progress) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var start = await client.AskAsync(new GetGenerationStart(selection.Id), CancellationToken.None);
+        if (start.IsRejected)
+        {
+            return start.Rejection;
+        }
+
+        try
+        {
+            await FindExpiredAsync(selection, start.Value, progress, shutdown.Begun);
+            var sender = new ReplaySender(client, history, shutdown, selection.Id, start.Value.Latest, progress);
+            if (await sender.QueueAsync(DistinctPastAsync(selection, start.Value, progress, shutdown.Begun)) is { } rejected)
+            {
+                return rejected;
+            }
+
+            // A sweep may have deleted more payloads before the replay reached them.
+            await FindExpiredAsync(selection, start.Value, progress, shutdown.Begun);
+            return null;
+        }
+        catch (Exception e) when (shutdown.Begun.IsCancellationRequested || Database.IsFault(e))
+        {
+            return shutdown.Begun.IsCancellationRequested
+                ? ReplaySender.ShuttingDown
+                : new CommandRejected(CommandError.Unavailable, null, "The database is unavailable.");
+        }
+    }
+
+    private async Task<Result<Replayed>> CountAsync(string id, ReplayRange range, int limit, CancellationToken cancellation)
     {
         var progress = new ReplayProgress();
         var selection = await SelectAsync(id, range, progress, cancellation);
@@ -186,12 +220,28 @@ public sealed class Replayer(
             return start.Rejection;
         }
 
+        // A filtered event that is queued has been replayed, and is left out anyway.
+        var queued = range.OnlyFiltered
+            ? new EventList([], null)
+            : await client.GetHeldEventsAsync(new GetHeldEvents(id, Parked: false, After: 0, int.MaxValue), cancellation);
+        if (queued.IsRejected)
+        {
+            return queued.Rejection;
+        }
+
+        var inQueue = queued.Value.Events.Select(e => (e.EventId, e.Number)).ToHashSet();
         progress.Queued = selection.Value.Parked.Count;
         await FindExpiredAsync(selection.Value, start.Value, progress, cancellation);
-        await foreach (var e in DistinctPastAsync(selection.Value, start.Value, progress, cancellation))
+        await foreach (var (e, _) in DistinctPastAsync(selection.Value, start.Value, progress, cancellation))
         {
+            if (inQueue.Contains((e.EventId, e.Number)))
+            {
+                progress.AlreadyQueued++;
+                continue;
+            }
+
             progress.OldestFilteredAt ??= e.IsFiltered ? e.At : null;
-            if (++progress.Queued >= MaxCount)
+            if (++progress.Queued >= limit)
             {
                 return progress.ToReply("Counting stopped at the limit; there may be more events.");
             }
@@ -266,33 +316,33 @@ public sealed class Replayer(
         return selection;
     }
 
-    private async Task<CommandRejected?> ReplayParkedAsync(
-        Selection selection, ReplayProgress progress, CancellationToken cancellation)
+    private async Task<CommandRejected?> ReplayParkedAsync(Selection selection, ReplayProgress progress)
     {
         // Send the command even for an empty list, because a replay ends a suspension.
         foreach (var ids in selection.Parked.Count == 0 ? [[]] : selection.Parked.Chunk(ParkedBatchSize))
         {
-            var reply = await client.AskAsync(new ReplayParkedEvents(selection.Id, ids), cancellation);
+            var reply = await client.AskAsync(new ReplayParkedEvents(selection.Id, ids), CancellationToken.None);
             if (reply.IsRejected)
             {
                 return reply.Rejection;
             }
 
-            progress.Queued += reply.Value.Queued;
+            progress.Add(reply.Value);
         }
 
         return null;
     }
 
     /// <summary>Returns each delivered or filtered event once, unless it has expired, is parked or fails the filter.</summary>
-    private async IAsyncEnumerable<EventAccepted> DistinctPastAsync(
+    private async IAsyncEnumerable<ReplayableEvent> DistinctPastAsync(
         Selection selection, GenerationStart start, ReplayProgress progress,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var events = history.ReplayableAsync(
             selection.Id, start, selection.Range, attempt => selection.Contains(attempt.EventId, attempt.Number), cancellation);
-        await foreach (var e in events)
+        await foreach (var past in events)
         {
+            var e = past.Event;
             if (e.Payload.IsEmpty)
             {
                 progress.AddExpired(e.EventId, e.Number);
@@ -307,41 +357,43 @@ public sealed class Replayer(
                 }
                 else
                 {
-                    yield return e;
+                    yield return past;
                 }
             }
         }
     }
 
     /// <summary>Waits for a background replay and logs its outcome.</summary>
-    private async Task FinishAsync(string id, ReplayProgress progress, Task<CommandRejected?> delivered)
+    private async Task<CommandRejected?> FinishAsync(string id, ReplayProgress progress, Task<CommandRejected?> replay)
     {
-        string? error;
+        CommandRejected? stop;
+        string? fault = null;
         try
         {
-            error = (await delivered)?.Detail;
+            stop = await replay;
         }
         catch (Exception e)
         {
-            error = shutdown.Begun.IsCancellationRequested ? "the node is shutting down" : DatabaseFault.Describe(e);
+            fault = DatabaseFault.Describe(e);
+            stop = new CommandRejected(CommandError.Unavailable, null, "The stored events could not be read.");
         }
         finally
         {
             _running.TryRemove(id, out _);
         }
 
-        if (error is null)
+        if (stop is null)
         {
-            log.LogInformation(
-                "Subscription {Id}: time range replay finished; queued {Events} events",
-                id, progress.Queued);
+            log.LogInformation("Subscription {Id}: time range replay finished; queued {Events} events", id, progress.Queued);
         }
         else
         {
             log.LogWarning(
-                "Subscription {Id}: time range replay stopped after {Events} events; repeat it to queue the rest: {Fault}",
-                id, progress.Queued, error);
+                "Subscription {Id}: time range replay stopped after {Events} events: {Fault}",
+                id, progress.Queued, fault ?? progress.DescribeStop(stop));
         }
+
+        return stop;
     }
 
     private sealed record Selection(string Id, ReplayRange Range, string? Filter)

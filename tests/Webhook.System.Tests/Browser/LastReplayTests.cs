@@ -1,0 +1,72 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Playwright;
+using Webhook.Cluster.Subscriptions.History;
+using Webhook.Tests.Subscriptions.History;
+
+namespace Webhook.Tests.Browser;
+
+[Collection(nameof(Browsers))]
+public sealed class LastReplayTests(Chromium chromium) : IClassFixture<Chromium>
+{
+    private const string Path = "/v1/subscriptions/customer-1";
+
+    [Fact]
+    public async Task The_event_list_shows_how_a_background_replay_ended_even_after_a_reload()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:OutboxLimit=6");
+        node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.Zero;
+        await node.CreateAsync("customer-1", endpoint.Url);
+        for (var i = 1; i <= 5; i++)
+        {
+            await node.SendAsync("customer-1", $"event-{i}");
+        }
+
+        await AwaitDeliveriesAsync(5);
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await OpenEventsAsync(window, "customer-1");
+        await ReplayAsync();
+        await window.SaysAsync("5 events queued.");
+
+        await AwaitDeliveriesAsync(10);
+        await node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        await ReplayAsync();
+        await window.SaysAsync("after queueing 3 events");
+        await window.ShootAsync("replay-stopped");
+        await OpenEventsAsync(window, "customer-1");
+        await window.SaysAsync("after queueing 3 events");
+        await window.AssertAccessibleAsync();
+
+        Task AwaitDeliveriesAsync(int count) =>
+            node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == count, "all are delivered");
+
+        async Task ReplayAsync()
+        {
+            await window.OpenDialogAsync("Replay time range …");
+            await window.SaysAsync("5 events in this range");
+            await window.By(AriaRole.Button, "Replay 5 events").PressAsync("Enter");
+        }
+    }
+
+    [Fact]
+    public async Task A_selected_event_that_a_colleague_has_discarded_is_named()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var stored = await EventsInEveryState.StoreAsync(node);
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await OpenEventsAsync(window, stored.Id);
+        await window.Labelled("Select parked").CheckAsync();
+        await window.By(AriaRole.Button, "Replay 1 event").WaitForAsync();
+        await node.OkAsync(HttpMethod.Delete, $"{stored.Path}/events/parked");
+
+        await window.By(AriaRole.Button, "Replay 1 event").ClickAsync();
+
+        await window.SaysAsync("could not be replayed: parked.");
+    }
+
+    private static async Task OpenEventsAsync(BrowserWindow window, string id)
+    {
+        await window.GoAsync($"/subscriptions/{id}");
+        await window.OpenTabAsync("Events");
+    }
+}

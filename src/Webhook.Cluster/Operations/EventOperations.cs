@@ -121,8 +121,9 @@ internal sealed class EventOperations(
     }
 
     public Task<Result<EventsDropped>> DropManyAsync(
-        Caller caller, string id, IReadOnlyList<string> references, bool onlyIfParked, CancellationToken cancellation) =>
-        RunDropAsync(caller, id, dropper => dropper.DropManyAsync(references, onlyIfParked, cancellation));
+        Caller caller, OperationTarget target, IReadOnlyList<string> references, bool onlyIfParked,
+        CancellationToken cancellation = default) =>
+        RunDropAsync(caller, target, dropper => dropper.DropManyAsync(references, onlyIfParked, cancellation));
 
     public Task<Result<List<string>>> ListParkedIdsAsync(Caller caller, OperationTarget target, CancellationToken cancellation) =>
         ViewAsync(caller, target, () => new EventDropper(client, target.Id).ListParkedAsync(cancellation));

@@ -33,6 +33,9 @@ public sealed record EventFilter(string State, string? Search = null, DateTimeOf
     /// <summary>A search by completion is slow, because it must read all later deliveries.</summary>
     public EventTime By { get; init; }
 
+    /// <summary>Whether the dates select an event by any of its deliveries, whatever has happened to it since.</summary>
+    internal bool SelectsDeliveries => By == EventTime.Delivered && (Since is not null || Until is not null);
+
     /// <summary>Parses the name of an <see cref="EventTime"/> in any letter case. Returns null if it is unknown.</summary>
     public static EventTime? ParseTime(string? name) => name?.Trim().ToLowerInvariant() switch
     {

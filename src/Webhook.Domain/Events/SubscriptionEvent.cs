@@ -69,6 +69,9 @@ public sealed record EventAccepted(string EventId, DateTimeOffset At, ReadOnlyMe
 
     /// <summary>The queue's event limit, if this event made the queue nearly full; otherwise null.</summary>
     public int? NearlyFullOf { get; init; }
+
+    /// <summary>Stands in for the payload once a replay of the event was dropped, so that an erasure finds the id.</summary>
+    public LearnerHash? Learner { get; init; }
 }
 
 /// <summary>A batch of deliveries that share one record.</summary>
@@ -180,6 +183,12 @@ public sealed record EventDropped(string EventId, DateTimeOffset At) : Subscript
 {
     /// <summary>Lets support find the event by its learner. Null once erased, and in records of version 0.6.0 or older.</summary>
     public LearnerHash? Learner { get; init; }
+
+    /// <summary>
+    /// True if the event had been delivered or filtered, and was replayed. That outcome and the id stay in the history, and its
+    /// acceptance identifies the learner. Version 0.20.0 ignores this field.
+    /// </summary>
+    public bool? IsReplay { get; init; }
 }
 
 /// <summary>Records that events accepted by an older version, which had no sequence numbers, have now been numbered.</summary>

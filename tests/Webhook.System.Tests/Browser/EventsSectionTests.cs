@@ -237,6 +237,41 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
+    public async Task Operators_can_discard_queued_events_and_a_discarded_replay_leaves_its_delivery()
+    {
+        const string id = "events-queued";
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"), events: 2);
+        await Customers.UntilAsync(id, v => v.GetProperty("delivered").GetInt32() == 2, "both are delivered");
+        foreach (var (action, body) in new (string, object)[] { ("pause", new { }), ("replay", new { events = (string[])["#1", "#2"] }) })
+        {
+            using var response = await Cluster.Nodes[0].Api.PostAsJsonAsync($"/v1/subscriptions/{id}/{action}", body);
+            response.EnsureSuccessStatusCode();
+        }
+
+        await Window.SignInAsync(DashboardCluster.Key);
+        await Window.GoAsync($"/subscriptions/{id}?state=undelivered");
+        await Window.OpenDialogAsync("Show event lesson-1");
+        await Window.By(AriaRole.Button, "Discard event").ClickAsync();
+        await Window.SaysAsync("Discard 1 queued event?");
+        await Window.ShootAsync("discard-queued");
+        await Window.By(AriaRole.Button, "Discard permanently").ClickAsync();
+        await Window.SaysAsync("1 event discarded");
+        await Expect(Rows).ToHaveCountAsync(1);
+
+        await Window.Labelled("Select lesson-2").CheckAsync();
+        await Window.OpenDialogAsync("Discard 1 queued event");
+        await Window.LeaveDialogAsync("Discard permanently");
+        await Customers.UntilAsync(id, v => v.GetProperty("undelivered").GetInt32() == 0, "the queue is empty");
+
+        await Window.GoAsync($"/subscriptions/{id}?state=delivered");
+        await Expect(Rows).ToHaveCountAsync(2);
+        await Window.OpenDialogAsync("Show event lesson-1");
+        await Window.SaysAsync("A replay of this event was dropped");
+        await Window.ShootAsync("discarded-replay");
+        Window.AssertQuiet();
+    }
+
+    [Fact]
     public async Task An_event_that_was_replayed_after_it_was_selected_is_not_discarded()
     {
         await Customers.CreateAsync("events-6", Endpoint.UrlOf("refuses"), events: 3);

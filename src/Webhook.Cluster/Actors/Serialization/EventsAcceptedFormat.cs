@@ -37,6 +37,7 @@ internal static class EventsAcceptedFormat
                 IsFilterUndecided = e.FilterUndecided == true,
                 TraceParent = e.TraceParent,
                 NearlyFullOf = e.NearlyFullOf,
+                Learner = e.LearnerHash,
             };
             at += e.Bytes;
         }
@@ -67,7 +68,7 @@ internal static class EventsAcceptedFormat
             var e = accepted[i];
             headers[i] = new AcceptedHeader(
                 e.EventId, e.Payload.Length, e.TraceParent, e.NearlyFullOf, e.Number == NextNumber(number) ? null : e.Number,
-                e.IsFiltered ? true : null, e.HasFilterError ? true : null, e.IsFilterUndecided ? true : null);
+                e.IsFiltered ? true : null, e.HasFilterError ? true : null, e.IsFilterUndecided ? true : null, e.Learner);
             number = e.Number;
         }
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Webhook.Domain;
 using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Actors.Serialization;
@@ -31,9 +32,10 @@ internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At, bool
 /// <param name="Filtered">True if a filter left the event out; otherwise null.</param>
 /// <param name="FilterError">True if the filter gave an error; otherwise null. Version 0.8.0 ignores it.</param>
 /// <param name="FilterUndecided">True if the filter gave null; otherwise null. Version 0.9.0 ignores it.</param>
+/// <param name="LearnerHash">See <see cref="EventAccepted.Learner"/>. Version 0.20.0 ignores it.</param>
 internal sealed record AcceptedHeader(
     string EventId, int Bytes, string? TraceParent = null, int? NearlyFullOf = null, long? Number = null, bool? Filtered = null,
-    bool? FilterError = null, bool? FilterUndecided = null);
+    bool? FilterError = null, bool? FilterUndecided = null, LearnerHash? LearnerHash = null);
 
 /// <summary>Source-generated JSON for journal records, so that no type name is ever read from stored bytes.</summary>
 [JsonSourceGenerationOptions(

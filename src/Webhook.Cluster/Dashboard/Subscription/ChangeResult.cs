@@ -76,12 +76,12 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
     }
 
     /// <summary>Describes a discard. <paramref name="confirmed"/> is the number of events that its question named.</summary>
-    internal static ChangeResult From(EventsDropped dropped, int confirmed)
+    internal static ChangeResult From(EventsDropped dropped, int confirmed, string state = "parked")
     {
         var done = $"{DisplayText.Format(dropped.Dropped, "event")} discarded.";
         var gone = confirmed - dropped.Dropped;
         return gone > 0
-            ? new(Severity.Warning, $"{done} {DisplayText.Format(gone, "event was", "events were")} no longer parked.")
+            ? new(Severity.Warning, $"{done} {DisplayText.Format(gone, "event was", "events were")} no longer {state}.")
             : new(Severity.Success, done);
     }
 

@@ -48,7 +48,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     /// <summary>
     /// Lists delivered events by their latest delivery and filtered events by their acceptance, newest first, as far as the
-    /// filter's state includes them. A replayed event is omitted until it is delivered again.
+    /// filter's state includes them. <see cref="CurrentRows"/> says which delivery of a replayed event is listed.
     /// Reads only records below <paramref name="before"/>. A page may exceed <paramref name="limit"/>, because events in
     /// one record stay together.
     /// </summary>
@@ -293,10 +293,11 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         var events = new List<ListedEvent>();
         var startedAt = Stopwatch.GetTimestamp();
-        if (filter is { Until: { } until, By: EventTime.Delivered })
-        {
-            to = Math.Min(to, await journal.FindLastUntilAsync(subscriptionId, start.Record, until, cancellation));
-        }
+        var lastInRange = filter is { Until: { } until, By: EventTime.Delivered }
+            ? await journal.FindLastUntilAsync(subscriptionId, start.Record, until, cancellation)
+            : long.MaxValue;
+        var currentRows = new CurrentRows(journal, subscriptionId, start, filter, lastInRange);
+        to = Math.Min(to, lastInRange);
 
         // Records that do not match tend to come in runs (after a large replay, for example), so later pages are full size.
         var paging = new Paging(filter.Search is null ? Math.Min(limit, PageSize) : PageSize, PageSize);
@@ -318,7 +319,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             if (matches.Count > 0)
             {
                 var replayed = await _replays.SinceAsync(subscriptionId, page[^1].Record, start, cancellation);
-                var current = matches.Where(e => replayed.Find(e.View.EventId, e.View.Number) < e.View.Place);
+                var current = await currentRows.SelectAsync(matches, replayed, cancellation);
                 foreach (var record in current.GroupBy(e => e.View.Place))
                 {
                     events.AddRange(record);

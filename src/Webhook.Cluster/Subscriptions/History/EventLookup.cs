@@ -130,12 +130,13 @@ internal sealed class EventLookup
         }
     }
 
-    /// <summary>Whether an operator dropped an event within the retention period. Erased events do not count.</summary>
-    public async Task<bool> WasDroppedAsync(string eventId, CancellationToken cancellation) =>
+    /// <summary>Returns an event's drop within the retention period; null if there is none, or an erasure followed.</summary>
+    public async Task<EventDropped?> FindDropAsync(string eventId, CancellationToken cancellation) =>
         await _scan.ReadBackwardsAsync(FollowUpsFrom(_all.First), Drops, Quote(eventId), cancellation)
-            .Where(row => RemovedEvents.KeysIn(ReadParts(row)[0]).Any(key => key.EventId == eventId))
+            .Select(row => ReadParts(row)[0])
+            .Where(part => RemovedEvents.KeysIn(part).Any(key => key.EventId == eventId))
             .FirstOrDefaultAsync(cancellation)
-            is { Manifest: JournalRecords.EventDropped };
+            as EventDropped;
 
     /// <summary>Reads an event's payload and attempts, including those of its replays. Null if no record has them.</summary>
     public async Task<EventTrail?> ReadTrailAsync(EventLocation location, bool isHeld, CancellationToken cancellation)

@@ -26,6 +26,12 @@ public sealed class EventSearch(
         WasDropped = true,
     };
 
+    private static readonly CommandRejected ReplayDropped = Dropped with
+    {
+        Detail = "A replay of this event was dropped by an operator, so its payload has been deleted. The delivery statement "
+            + "still shows any earlier delivery.",
+    };
+
     /// <summary>The sections of an unfiltered list, in order. The last has both delivered and filtered events.</summary>
     private static readonly string[] Sections = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.All];
 
@@ -71,7 +77,9 @@ public sealed class EventSearch(
                 return reply;
             }
 
-            AddSection(events, page.Events);
+            // The delivery of an event that is being replayed must not replace its queued or parked row.
+            var isHeldCurrent = filter.SelectsDeliveries && Sections[section] == EventFilter.All;
+            AddSection(events, isHeldCurrent ? [.. page.Events.ExceptBy(events.Select(Identify), Identify)] : page.Events);
             if (page.Next is { } next)
             {
                 return page with { Events = events, Next = (next * Sections.Length) + section };
@@ -121,10 +129,12 @@ public sealed class EventSearch(
     /// <summary>Sections are read in turn, so an event that moves on meanwhile is in two. The later one is current.</summary>
     internal static void AddSection(List<EventView> events, IReadOnlyList<EventView> section)
     {
-        var current = section.Select(e => (e.EventId, e.Number)).ToHashSet();
-        events.RemoveAll(e => current.Contains((e.EventId, e.Number)));
+        var current = section.Select(Identify).ToHashSet();
+        events.RemoveAll(e => current.Contains(Identify(e)));
         events.AddRange(section);
     }
+
+    private static (string, long) Identify(EventView e) => (e.EventId, e.Number);
 
     private async Task<EventTimeline> GetTimelineAsync(
         string id, GenerationStart start, EventView view, ReadOnlyMemory<byte> payload, EventTrail? trail,
@@ -220,8 +230,12 @@ public sealed class EventSearch(
         async Task<EventLocation?> FindAsync() =>
             (await history.FindAsync(lookup, [reference], cancellation)).GetValueOrDefault(reference);
 
-        async Task<CommandRejected> NotFoundAsync(string missing) =>
-            await lookup.WasDroppedAsync(missing, cancellation) ? Dropped : NotFound();
+        async Task<CommandRejected> NotFoundAsync(string missing) => await lookup.FindDropAsync(missing, cancellation) switch
+        {
+            null => NotFound(),
+            { IsReplay: true } => ReplayDropped,
+            _ => Dropped,
+        };
 
         CommandRejected NotFound() =>
             lookup.StoppedEarly
@@ -286,7 +300,9 @@ public sealed class EventSearch(
     {
         if (filter.State is EventFilter.Delivered or EventFilter.Filtered or EventFilter.All)
         {
+            // A lookup by number knows only the event's latest delivery.
             if (after is null
+                && !filter.SelectsDeliveries
                 && EventReference.ParseNumber(filter.Search) is not null
                 && await FindDeliveredByNumberAsync(id, filter, cancellation) is { } result)
             {

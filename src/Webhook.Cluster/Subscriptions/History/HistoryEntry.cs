@@ -33,14 +33,7 @@ internal sealed record HistoryEntry(HistoryStep Step, EventSummary Event, DateTi
 
     public static IEnumerable<HistoryEntry> In(SubscriptionEvent part) => part switch
     {
-        EventAccepted { IsFiltered: true } e =>
-        [
-            Queued(HistoryStep.Accepted, new(e.Number, e.EventId) { IsFiltered = true }, e.At, e.At, e.Payload) with
-            {
-                Place = EventPlace.Gone,
-            },
-        ],
-        EventAccepted e => [Queued(HistoryStep.Accepted, new(e.Number, e.EventId), e.At, e.At, e.Payload)],
+        EventAccepted e => [Accepted(e)],
         DeliveredEventReplayed e => [Queued(HistoryStep.Replayed, new(e.Number, e.EventId), e.At, e.AcceptedAt, e.Payload)],
         ParkedEventReplayed e =>
             [Queued(HistoryStep.Replayed, new(0, e.EventId), e.At, e.AcceptedAt, e.Payload) with { WasParked = true }],
@@ -69,6 +62,17 @@ internal sealed record HistoryEntry(HistoryStep Step, EventSummary Event, DateTi
             AcceptedAt = held.AcceptedAt,
             Place = held.State == EventFilter.Parked ? EventPlace.Parked : EventPlace.Queue,
         };
+
+    private static HistoryEntry Accepted(EventAccepted e)
+    {
+        var summary = new EventSummary(e.Number, e.EventId) { IsFiltered = e.IsFiltered }.Accepted(e.At, default);
+        return new(HistoryStep.Accepted, e.Learner is { } learner ? summary with { Learner = learner } : summary, e.At)
+        {
+            AcceptedAt = e.At,
+            Payload = e.Payload,
+            Place = e.IsFiltered ? EventPlace.Gone : EventPlace.Queue,
+        };
+    }
 
     private static HistoryEntry Queued(
         HistoryStep step, EventSummary e, DateTimeOffset at, DateTimeOffset? acceptedAt, ReadOnlyMemory<byte> payload) =>

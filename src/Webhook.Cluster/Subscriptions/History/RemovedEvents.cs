@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <summary>The events that a range of journal records drops or erases.</summary>
 public sealed class RemovedEvents
 {
-    private readonly Dictionary<string, List<(EventKey Key, long Record)>> _byId = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, List<Removal>> _byId = new(StringComparer.Ordinal);
 
     /// <summary>Returns the events that <paramref name="part"/> drops or erases. A drop has only the event's id.</summary>
     public static IReadOnlyList<EventKey> KeysIn(SubscriptionEvent part) => part switch
@@ -20,27 +20,40 @@ public sealed class RemovedEvents
     /// <param name="eventId">The event id.</param>
     /// <param name="acceptedAt">Tells apart events that reuse an id; null or the default value if unknown.</param>
     /// <param name="record">The record that contains the event's payload.</param>
-    public bool Contains(string eventId, DateTimeOffset? acceptedAt, long record)
-    {
-        if (!_byId.TryGetValue(eventId, out var removals))
-        {
-            return false;
-        }
+    public bool Contains(string eventId, DateTimeOffset? acceptedAt, long record) => Find(eventId, acceptedAt, record).Any();
 
-        var key = new EventKey(eventId, acceptedAt == default(DateTimeOffset) ? null : acceptedAt);
-        return removals.Exists(removal => removal.Record > record && removal.Key.Matches(key));
-    }
+    /// <summary>Like <see cref="Contains"/>, but without drops of replays, which leave the event's id in the history.</summary>
+    public bool HidesId(string eventId, DateTimeOffset? acceptedAt, long record) =>
+        Find(eventId, acceptedAt, record).Any(removal => !removal.KeepsId);
+
+    /// <summary>Whether only a replay of the event was dropped after <paramref name="record"/>.</summary>
+    public bool IsDroppedReplay(string eventId, DateTimeOffset? acceptedAt, long record) =>
+        Contains(eventId, acceptedAt, record) && !HidesId(eventId, acceptedAt, record);
 
     internal void Add(JournalRow row)
     {
-        foreach (var key in KeysIn(HistoryRecords.ReadParts(row)[0]))
+        var part = HistoryRecords.ReadParts(row)[0];
+        foreach (var key in KeysIn(part))
         {
             if (!_byId.TryGetValue(key.EventId, out var removals))
             {
                 _byId[key.EventId] = removals = [];
             }
 
-            removals.Add((key, row.Record));
+            removals.Add(new Removal(key, row.Record, KeepsId: part is EventDropped { IsReplay: true }));
         }
     }
+
+    private IEnumerable<Removal> Find(string eventId, DateTimeOffset? acceptedAt, long record)
+    {
+        if (!_byId.TryGetValue(eventId, out var removals))
+        {
+            return [];
+        }
+
+        var key = new EventKey(eventId, acceptedAt == default(DateTimeOffset) ? null : acceptedAt);
+        return removals.Where(removal => removal.Record > record && removal.Key.Matches(key));
+    }
+
+    private sealed record Removal(EventKey Key, long Record, bool KeepsId);
 }

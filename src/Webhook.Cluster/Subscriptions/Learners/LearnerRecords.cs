@@ -21,6 +21,7 @@ internal sealed class LearnerRecords(LearnerKey learner)
     private static readonly string[] Replays = [.. JournalRecords.Replays];
     private static readonly string[] WithText = [.. JournalRecords.WithPersonalData.Except(Summaries)];
     private static readonly byte[] LateCopy = Encoding.ASCII.GetBytes(RecordFilter.LatePayload);
+    private static readonly byte[] HashedLearner = Encoding.ASCII.GetBytes(RecordFilter.HashedLearner);
 
     private readonly LearnerHash[] _hashes = [.. learner.ListSpellings().Select(LearnerHash.From)];
 
@@ -40,8 +41,8 @@ internal sealed class LearnerRecords(LearnerKey learner)
     public RecordFilter Filter { get; } = RecordFilter.ForLearner(learner);
 
     /// <summary>
-    /// Selects the records that <see cref="Filter"/> keeps, except for summaries without the learner's hash. Drops and late
-    /// deliveries are always selected, because they are rare and their encoding cannot be searched.
+    /// Selects the records that <see cref="Filter"/> keeps, except for summaries without the learner's hash. Drops, late
+    /// deliveries and acceptances with a hash are always selected, because they are rare and their encoding cannot be searched.
     /// </summary>
     /// <param name="afterHashMatch">
     /// Whether to select all replays and summaries too. They can continue a summarized event without mentioning its learner.
@@ -55,7 +56,8 @@ internal sealed class LearnerRecords(LearnerKey learner)
                 && (matchesAll
                     || PositionInLowerCase(r.Message, text) > 0
                     || (hasTwoTexts && PositionInLowerCase(r.Message, otherText) > 0)))
-            || (EventHistory.Outcomes.Contains(r.Manifest) && JournalReader.PositionOf(r.Message, LateCopy) > 0);
+            || (EventHistory.Outcomes.Contains(r.Manifest)
+                && (JournalReader.PositionOf(r.Message, LateCopy) > 0 || JournalReader.PositionOf(r.Message, HashedLearner) > 0));
         var condition = others.Body;
         foreach (var hash in Hashes.Select(ToBytes))
         {

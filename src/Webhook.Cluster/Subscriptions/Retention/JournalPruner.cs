@@ -286,6 +286,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     private async Task DiscardAsync(PayloadDeletion deletion)
     {
         var everywhere = new HashSet<EventKey>();
+        var replayed = new HashSet<(EventKey Key, long Record)>();
         foreach (var record in deletion.Discarded.GroupBy(d => d.PayloadRecord, d => new EventKey(d.EventId, d.At)))
         {
             if (record.Key == StoredPayload.Everywhere)
@@ -303,23 +304,28 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
                 }
 
                 // Earlier records also contain a replayed event's payload. Only this replay record shows that, so clear it last.
-                everywhere.UnionWith(record);
+                replayed.UnionWith(record.Select(key => (key, record.Key)));
                 return stored;
             }));
         }
 
-        if (everywhere.Count > 0)
-        {
-            await EraseAsync(deletion, everywhere);
-        }
+        var removed = replayed.Count == 0 ? new RemovedEvents() : await FindRemovedAsync(deletion, replayed.Min(e => e.Record));
+        var byKeepsId = replayed.ToLookup(e => removed.IsDroppedReplay(e.Key.EventId, e.Key.At, e.Record), e => e.Key);
+        await EraseAsync(deletion, [.. byKeepsId[true]], keepsIds: true);
+        await EraseAsync(deletion, [.. everywhere, .. byKeepsId[false]], keepsIds: false);
     }
 
     /// <summary>
     /// Erases events from all records that the snapshot covers. Any record may contain a copy of the payload, or a response that
     /// echoes it. Failed attempts go first: once the payloads are gone, a concurrent erasure finds nothing to wait for.
     /// </summary>
-    private async Task EraseAsync(PayloadDeletion deletion, HashSet<EventKey> events)
+    private async Task EraseAsync(PayloadDeletion deletion, HashSet<EventKey> events, bool keepsIds)
     {
+        if (events.Count == 0)
+        {
+            return;
+        }
+
         var keys = events.ToLookup(key => key.EventId, StringComparer.Ordinal);
         var ids = keys.Select(group => group.Key).ToList();
         var filter = RecordFilter.ForEvents(ids);
@@ -368,7 +374,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
         // Keep the payload of an event that was accepted again after the erasure. The next journal write may also require that
         // record as its predecessor.
         SubscriptionEvent? Redact(SubscriptionEvent record, long number) => PayloadRemoval.Erase(
-            record, e => keys[e.EventId].Any(e.Matches) && deletion.Held.Find(e.EventId)?.PayloadRecord != number);
+            record, e => keys[e.EventId].Any(e.Matches) && deletion.Held.Find(e.EventId)?.PayloadRecord != number, keepsIds);
     }
 
     /// <summary>

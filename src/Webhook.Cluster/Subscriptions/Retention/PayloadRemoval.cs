@@ -10,7 +10,9 @@ internal static class PayloadRemoval
     /// <param name="record">The stored record.</param>
     /// <param name="keeps">Whether to keep an event's payload.</param>
     /// <param name="keepsDeliveries">Whether to keep deliveries, replays and tombstones. False once they are summarized.</param>
-    public static SubscriptionEvent? Apply(SubscriptionEvent record, Func<EventKey, bool> keeps, bool keepsDeliveries)
+    /// <param name="keepsIds">Whether a tombstone keeps the event's id and the hash of its learner.</param>
+    public static SubscriptionEvent? Apply(
+        SubscriptionEvent record, Func<EventKey, bool> keeps, bool keepsDeliveries, bool keepsIds = false)
     {
         switch (record)
         {
@@ -30,7 +32,7 @@ internal static class PayloadRemoval
         var before = record.Parts.OfType<EventsDelivered>().FirstOrDefault();
         var delivered = keepsDeliveries && before is not null ? WithoutCopies(before, keeps) : null;
         var accepted = record.Parts.OfType<EventAccepted>().ToList();
-        var kept = accepted.Select(e => keeps(new(e.EventId, e.At)) ? e : keepsDeliveries ? TombstoneOf(e) : null)
+        var kept = accepted.Select(e => keeps(new(e.EventId, e.At)) ? e : keepsDeliveries ? TombstoneOf(e, keepsIds) : null)
             .OfType<EventAccepted>().ToList();
         return kept.Count == 0 ? delivered
             : kept.SequenceEqual<object>(accepted, ReferenceEqualityComparer.Instance) && ReferenceEquals(delivered, before)
@@ -40,10 +42,11 @@ internal static class PayloadRemoval
 
     /// <summary>
     /// Removes the payloads of erased events, and the endpoint's responses to them. An attempt has no acceptance time, so
-    /// responses to other events with the same id are removed too.
+    /// responses to other events with the same id are removed too. With <paramref name="keepsIds"/>, the events stay in
+    /// delivery statements and learner searches.
     /// </summary>
-    public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<EventKey, bool> isErased) =>
-        Apply(record, key => !isErased(key), keepsDeliveries: true) switch
+    public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<EventKey, bool> isErased, bool keepsIds = false) =>
+        Apply(record, key => !isErased(key), keepsDeliveries: true, keepsIds) switch
         {
             EventRefused e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutResponse() },
             TransformationFailed e when HasErasedResponse(e.Attempt, isErased) =>
@@ -54,6 +57,7 @@ internal static class PayloadRemoval
             {
                 Delivered = WithoutResponses(delivered, isErased),
             },
+            EventDropped or EventsSummarized when keepsIds => record,
             EventDropped { Learner: not null } e when isErased(new(e.EventId, e.At)) => e with { Learner = null },
             EventsSummarized e when e.Events.Any(s => isErased(new(s.EventId, s.AcceptedAt))) => e with
             {
@@ -63,14 +67,16 @@ internal static class PayloadRemoval
         };
 
     /// <summary>Keeps only what places the event in a delivery statement.</summary>
-    private static EventAccepted? TombstoneOf(EventAccepted accepted) => accepted switch
+    private static EventAccepted? TombstoneOf(EventAccepted accepted, bool keepsId) => accepted switch
     {
         { Number: 0 } => null,
         { EventId: "" } => accepted,
-        _ => new EventAccepted("", accepted.At, ReadOnlyMemory<byte>.Empty)
+        { Payload.IsEmpty: true } when keepsId => accepted,
+        _ => new EventAccepted(keepsId ? accepted.EventId : "", accepted.At, ReadOnlyMemory<byte>.Empty)
         {
             Number = accepted.Number,
             IsFiltered = accepted.IsFiltered,
+            Learner = keepsId ? LearnerHash.FromPayload(accepted.Payload) : null,
         },
     };
 

@@ -16,13 +16,16 @@ internal sealed class RecordFilter(SearchValues<string> texts)
     /// <summary>Marks the payload copy in a late delivery's record. That copy is base64, so it cannot be searched.</summary>
     public const string LatePayload = "\"late\":";
 
+    /// <summary>Marks an acceptance that has the hash of its learner instead of its payload.</summary>
+    public const string HashedLearner = "\"learner_hash\":";
+
     /// <summary>Matches every record that mentions one of <paramref name="eventIds"/>.</summary>
     public static RecordFilter ForEvents(IEnumerable<string> eventIds) =>
         new(SearchValues.Create([.. eventIds.Select(id => $"\"{id}\"")], StringComparison.Ordinal));
 
     /// <summary>Matches every record that contains the learner's email address or id.</summary>
     public static RecordFilter ForLearner(LearnerKey learner) =>
-        new(SearchValues.Create([.. TextsOf(learner), LatePayload], StringComparison.OrdinalIgnoreCase));
+        new(SearchValues.Create([.. TextsOf(learner), LatePayload, HashedLearner], StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Returns one or two lower-case ASCII texts. Each of the learner's payloads contains one, in any case.</summary>
     public static IEnumerable<string> TextsOf(LearnerKey learner) =>

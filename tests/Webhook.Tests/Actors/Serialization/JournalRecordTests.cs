@@ -351,6 +351,14 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void A_dropped_replay_is_written_under_the_manifests_of_version_0200()
+    {
+        var accepted = new EventAccepted("event-1", At, default) { Number = 7, Learner = new LearnerHash(1, 2) };
+        GoldenFile.Check(JournalRecords.Table, "journal", new EventsAccepted(null, [accepted]), "dropped-replay");
+        GoldenFile.Check(JournalRecords.Table, "journal", new EventDropped("event-1", At) { IsReplay = true }, "dropped-replay");
+    }
+
+    [Fact]
     public void Outages_are_written_under_the_manifests_of_version_0100()
     {
         var outages = new OutageHistory(

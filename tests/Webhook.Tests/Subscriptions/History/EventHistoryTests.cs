@@ -109,7 +109,12 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             // This event is still queued.
             new DeliveredEventReplayed("event-4", At.AddSeconds(11), "4"u8.ToArray()) { AcceptedAt = At });
         Assert.Equal(["event-3 - +10", "event-2 - +8", "event-1 +0 +6"], await ListAsync(Everything));
-        Assert.Empty(await ListAsync(Everything with { Until = At.AddSeconds(5) }));
+        Assert.Equal(
+            ["event-4 +0 +4", "event-3 +0 +3", "event-2 +0 +2", "event-1 +0 +1"],
+            await ListAsync(Everything with { Until = At.AddSeconds(5) }));
+        Assert.Equal(
+            ["event-2 - +8", "event-1 +0 +6", "event-4 +0 +4", "event-3 +0 +3"],
+            await ListAsync(Everything with { Until = At.AddSeconds(9) }));
         Assert.Equal(["event-1 +0 +6"], await ListAsync(Everything with { Search = "event-1" }));
 
         await WriteAsync(

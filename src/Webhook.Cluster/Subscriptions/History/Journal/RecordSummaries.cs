@@ -29,7 +29,7 @@ internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSum
         EventSummary Summarize(HistoryEntry entry) =>
             // An attempt in flight during an erasure is recorded after the erasure, but must still be redacted. So decide by when
             // the event's payload was recorded, not the attempt.
-            erased?.Contains(entry.EventId, entry.Event.AcceptedAt, entry.Attempt?.PayloadRecord ?? row.Record) == true
+            erased?.HidesId(entry.EventId, entry.Event.AcceptedAt, entry.Attempt?.PayloadRecord ?? row.Record) == true
                 ? entry.Event.Erased()
                 : withLearners && !entry.Payload.IsEmpty
                     ? entry.Event with { Learner = LearnerHash.FromPayload(entry.Payload) }

@@ -24,6 +24,7 @@ internal static class HelpExamples
         "webhook subscription resolve acme --event attempt-17",
         "webhook subscription resolve --all-subscriptions --until 2h",
         "webhook subscription cancel acme",
+        "webhook subscription remove acme",
         "webhook subscription pause acme",
         "webhook subscription resume acme",
         "webhook subscription replay acme --all",

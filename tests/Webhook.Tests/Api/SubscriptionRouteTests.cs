@@ -78,7 +78,7 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
         new("POST", "/link", """{"invite":true}""", "200", "409 conflict"),
         new("DELETE", "", null, NotFound, "200"),
         new("POST", "/remove", null, NotFound, "200"),
-        new("PUT", "", Settings, "201", "201"),
+        new("PUT", "?discard=false", Settings, "201", "201"),
     ];
 
     private readonly ApiNode _node = shared.Node;

@@ -21,15 +21,28 @@
   // The guard that may be asking, although its question can take a round trip to appear.
   let asking;
 
-  const dismissForm = (dialog, guard) => {
-    // Lets the dialog grow upwards for the question, so that its buttons stay where they are.
+  // Lets the dialog grow upwards for the question, so that its buttons stay where they are.
+  const expectQuestion = (dialog, guard) => {
     if (!dialog.querySelector('.discard')) {
       dialog.style.setProperty('--gap', `${dialog.parentElement.clientHeight - dialog.getBoundingClientRect().bottom}px`);
     }
 
     asking = guard;
+  };
+
+  const dismissForm = (dialog, guard) => {
+    expectQuestion(dialog, guard);
     report(guard, dialog.querySelector('.too-long') ? 'dismiss-unsent' : 'dismiss');
   };
+
+  // Cancel and Save ask about a new secret, and the browser asks before a reload or any other way out of the page.
+  addEventListener('click', ({ target }) => {
+    const guard = target.closest('.mud-dialog-actions')?.querySelector('[data-dismiss]');
+    if (guard) expectQuestion(guard.closest('.mud-dialog'), guard);
+  }, true);
+  addEventListener('beforeunload', event => {
+    if (document.querySelector('.new-secret')) event.preventDefault();
+  });
 
   addEventListener('input', () => {
     if (asking?.isConnected) report(asking, 'edit');

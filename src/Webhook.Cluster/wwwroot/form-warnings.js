@@ -41,7 +41,13 @@
     shown = warnings[0];
     if (!shown) return;
     // A warning takes its space from the bottom of the form, which may be where the user was typing or a new secret is shown.
-    const place = shown.closest('.mud-dialog').querySelector('.new-secret') ?? field?.closest('.mud-input-control') ?? field;
+    const secret = shown.closest('.mud-dialog').querySelector('.new-secret');
+    if (secret) {
+      secret.scrollIntoView({ block: 'end' });
+      return;
+    }
+
+    const place = field?.closest('.mud-input-control') ?? field;
     // A text area can be taller than the remaining space, and its text is at the top.
     place?.scrollIntoView({ block: place.querySelector('textarea') ? 'start' : 'center' });
   }).observe(document.body, { subtree: true, childList: true });

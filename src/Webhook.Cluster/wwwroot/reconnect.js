@@ -23,9 +23,10 @@
   };
 
   // A modal notice would swallow the middle of a value that is being typed. So fields keep working, without Blazor.
+  // A new secret must stay within reach too, because a restarted node cannot show it again.
   const show = isModal => {
     notice.close();
-    if (isModal) {
+    if (isModal && !document.querySelector('.new-secret')) {
       notice.showModal();
     } else {
       notice.open = true;
@@ -57,17 +58,18 @@
   };
 
   // Blazor takes a refused session for an unavailable node, and would keep the page's data on screen for minutes.
-  const leaveIfRefused = async () => {
+  const isRefused = async () => {
     try {
       const response = await fetch(location.href, { method: 'HEAD', redirect: 'manual', signal: AbortSignal.timeout(10000) });
-      if (response.type === 'opaqueredirect' || response.status === 403) location.reload();
+      return response.type === 'opaqueredirect' || response.status === 403;
     } catch {
       // The node is still unavailable.
+      return false;
     }
   };
   const watchSession = async () => {
-    if (notice.open) await leaveIfRefused();
-    setTimeout(watchSession, 2000);
+    if (notice.open && await isRefused()) location.reload();
+    else setTimeout(watchSession, 2000);
   };
   watchSession();
 

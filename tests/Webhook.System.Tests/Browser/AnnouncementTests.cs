@@ -40,6 +40,7 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
 
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("other"));
         await Button("Save").ClickAsync();
+        await Button("Save and close").ClickAsync();
         Assert.Equal("Changes saved.", await _listener.HearAsync("saved"));
     }
 

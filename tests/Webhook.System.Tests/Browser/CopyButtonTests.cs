@@ -24,7 +24,8 @@ public sealed class CopyButtonTests(DashboardCluster cluster, Chromium chromium)
 
         // The guard against double clicks must not swallow a second copy.
         await Expect(Window.By(AriaRole.Button, "Copy secret")).ToHaveAttributeAsync("data-repeatable", "");
-        await Window.LeaveDialogAsync("Cancel");
+        await Window.By(AriaRole.Button, "Cancel").ClickAsync();
+        await Window.LeaveDialogAsync("Close anyway");
 
         await Window.OpenDialogAsync("Show event lesson-1");
         var command = await Command.TextContentAsync();

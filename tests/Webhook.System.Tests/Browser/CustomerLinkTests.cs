@@ -68,7 +68,8 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.Labelled("Transformation").FillAsync("{who: user.name}");
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("\"who\": \"Sample Sampleson\"");
         await Window.AssertAccessibleAsync();
-        await Window.LeaveDialogAsync("Save");
+        await Window.By(AriaRole.Button, "Save").ClickAsync();
+        await Window.LeaveDialogAsync("Save and close");
         await Window.Text("Credentials and details").ClickAsync();
         await Window.SaysAsync("{who: user.name}");
         var view = await Customers.ViewAsync("linked-4");

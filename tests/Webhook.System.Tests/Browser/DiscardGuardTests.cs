@@ -168,6 +168,79 @@ public sealed class DiscardGuardTests(DashboardCluster cluster, Chromium chromiu
     }
 
     [Theory]
+    [InlineData(BrowserWindow.Hand, 664)]
+    [InlineData(BrowserWindow.Desk, 900)]
+    public async Task Cancel_and_Save_ask_while_a_new_signing_secret_is_shown_and_Copy_is_in_view(int width, int height)
+    {
+        var id = $"guarded-10-{width}";
+        var copy = Window.By(AriaRole.Button, "Copy secret");
+        await Window.Page.SetViewportSizeAsync(width, height);
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"));
+        await OpenSettingsAsync(id);
+        await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("other"));
+        await Window.By(AriaRole.Button, "Create secret").ClickAsync();
+        await Expect(copy).ToBeInViewportAsync(new() { Ratio = 1 });
+        await Window.ShootAsync($"new-secret-{width}", isWhole: false);
+
+        foreach (var button in new[] { "Cancel", "Save" })
+        {
+            await Window.By(AriaRole.Button, button).DblClickAsync();
+            await Expect(Window.By(AriaRole.Button, "Keep open")).ToBeFocusedAsync();
+            await Expect(copy).ToBeInViewportAsync(new() { Ratio = 1 });
+            await Window.ShootAsync($"new-secret-{button}-{width}", isWhole: false);
+            await PressAsync("Enter");
+            await Expect(Window.By(AriaRole.Button, button)).ToBeFocusedAsync();
+        }
+
+        Assert.Equal(Endpoint.UrlOf("well"), (await Customers.ViewAsync(id)).GetProperty("callback_url").GetString());
+        await Window.Labelled("Callback URL").PressAsync("Enter");
+        await Window.LeaveDialogAsync("Save and close");
+        Assert.Equal(Endpoint.UrlOf("other"), (await Customers.ViewAsync(id)).GetProperty("callback_url").GetString());
+        Window.AssertQuiet();
+    }
+
+    [Theory]
+    [InlineData("reload")]
+    [InlineData("offline")]
+    [InlineData("revoked")]
+    public async Task A_new_signing_secret_can_still_be_copied_if_the_user_stays_on_the_page(string cause)
+    {
+        var id = $"guarded-11-{cause}";
+        var asked = new TaskCompletionSource<string>();
+        Window.Page.Dialog += async (_, question) =>
+        {
+            await question.DismissAsync();
+            asked.TrySetResult(question.Type);
+        };
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"));
+        await OpenSettingsAsync(id);
+        await Window.By(AriaRole.Button, "Create secret").ClickAsync();
+        var secret = await Window.Labelled("New signing secret").TextContentAsync();
+
+        if (cause == "offline")
+        {
+            await CauseAsync(cause, id);
+        }
+
+        if (cause == "revoked")
+        {
+            (await Cluster.Nodes[0].Api.DeleteAsync($"/v1/subscriptions/{id}/links")).EnsureSuccessStatusCode();
+        }
+        else
+        {
+            await Window.Page.EvaluateAsync("() => { setTimeout(() => location.reload()); }");
+        }
+
+        Assert.Equal(DialogType.BeforeUnload, await asked.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        Assert.Equal(secret, await Window.ClipboardAfterAsync(async () =>
+        {
+            await Window.By(AriaRole.Button, "Copy secret").ClickAsync();
+            await Window.SaysAsync("Copied.");
+        }));
+        await Window.ShootAsync($"new-secret-{cause}", isWhole: false);
+    }
+
+    [Theory]
     [InlineData(320, 640)]
     [InlineData(BrowserWindow.Desk, 900)]
     public async Task The_question_hides_the_other_buttons_without_taking_their_place_and_an_edit_ends_it(int width, int height)

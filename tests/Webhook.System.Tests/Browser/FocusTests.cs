@@ -25,7 +25,8 @@ public sealed class FocusTests(DashboardCluster cluster, Chromium chromium) : On
         await Window.OpenDialogAsync("Settings");
         await PressAsync("Create secret");
         await Expect(Window.By(AriaRole.Region, "New signing secret")).ToBeFocusedAsync();
-        await Window.LeaveDialogAsync("Cancel");
+        await PressAsync("Cancel");
+        await Window.LeaveDialogAsync("Close anyway");
 
         await Window.GoAsync("/subscriptions");
         await Window.OpenDialogAsync("Invite customer");

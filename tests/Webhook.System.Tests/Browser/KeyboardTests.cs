@@ -59,7 +59,8 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
         await PressAsync("Tab");
         await PressAsync("Enter");
         await Window.SaysAsync("Copy it now");
-        await Window.LeaveDialogAsync("Cancel");
+        await Button("Cancel").ClickAsync();
+        await Window.LeaveDialogAsync("Close anyway");
 
         await Window.OpenDialogAsync("Settings");
         await Button("Rotate secret").PressAsync("Enter");

@@ -92,7 +92,7 @@ public sealed class RelayTests
         using var relay = new RelayProcess($"postgres://relay:hush%2F1@127.0.0.1:{address.Port}/{address.Database}", node.Setup);
         await relay.UntilLoggedAsync("CREATE TABLE");
         await relay.UntilReadinessAsync(HttpStatusCode.ServiceUnavailable);
-        var sql = relay.Output[relay.Output.IndexOf("CREATE TABLE", StringComparison.Ordinal)..].Split('\n')[0];
+        var sql = relay.Output[relay.Output.IndexOf("DO $$", StringComparison.Ordinal)..].Split('\n')[0];
         await owner.ExecuteAsync($"{sql} GRANT SELECT, INSERT, UPDATE, DELETE ON lesson_outbox, lesson_outbox_kept TO relay");
 
         await relay.UntilReadinessAsync(HttpStatusCode.OK);

@@ -32,3 +32,8 @@ customElements.define('local-time', class extends HTMLElement {
     this.title = `${full.format(at)}\n${at.toISOString().slice(0, 19).replace('T', ' ')} UTC`;
   }
 });
+
+// <time-zone> names the zone in which the page reads date fields.
+customElements.define('time-zone', class extends HTMLElement {
+  connectedCallback() { this.textContent = full.resolvedOptions().timeZone ?? 'your local time'; }
+});

@@ -81,6 +81,10 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("3 events in this range (until now)");
         await Window.AssertAccessibleAsync();
         await Window.Labelled("From").FillAsync("2001-01-01T00:00");
+        await Expect(Window.Page.Locator("time-zone")).Not.ToBeEmptyAsync();
+        var thisMinute = await Window.Page.EvaluateAsync<string>("new Date().toLocaleString('sv').slice(0, 16)");
+        await Window.Labelled("To (optional)").FillAsync(thisMinute.Replace(' ', 'T'));
+        await Window.SaysAsync("3 events in this range.");
         await Window.Labelled("To (optional)").FillAsync("2001-01-02T00:00");
         await Window.SaysAsync("No events to replay");
         await Expect(Window.Text("until now")).ToHaveCountAsync(0);

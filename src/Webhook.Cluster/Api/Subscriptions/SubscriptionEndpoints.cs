@@ -115,7 +115,9 @@ internal static class SubscriptionEndpoints
         [Description(
             "Only subscriptions that have a problem of this kind, such as `parked`. `any` selects those with a problem, `none` "
                 + "the healthy ones, and `unknown` those with that status.")]
-            string? problem = null)
+            string? problem = null,
+        [Description("Only subscriptions whose callback URL has exactly this host. A URL stands for its host.")]
+            string? host = null)
     {
         if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
@@ -139,7 +141,7 @@ internal static class SubscriptionEndpoints
             return Problem.Invalid("problem", $"Unknown problem. Use one of: {string.Join(", ", ProblemQuery.Names)}.");
         }
 
-        var filter = new SubscriptionListFilter(wanted, Problem: kind, Rejected: rejected);
+        var filter = new SubscriptionListFilter(wanted, Problem: kind, Rejected: rejected, Host: host);
         var rows = await status.AddToAsync(
             await search.PageAsync(filter, after, before: null, limit + 1, cancellation), cancellation);
         var page = rows.Take(limit).Select(row => ReaderView.Filter(row, user)).ToList();

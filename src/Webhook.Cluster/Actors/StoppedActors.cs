@@ -7,9 +7,7 @@ namespace Webhook.Cluster.Actors;
 /// may be the only copy of accepted events. The usual unplanned stop is a shard restart: Akka stops all of a shard's actors
 /// when its remember-entities write fails.
 /// </summary>
-/// <param name="maxBackoff">The longest that POSTs are delayed.</param>
-/// <param name="memory">Charged with the events and the deduplication window of each state.</param>
-public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
+public sealed class StoppedActors
 {
     /// <summary>Keeps the exponential backoff from overflowing.</summary>
     private const int MaxDoublings = 20;
@@ -17,12 +15,24 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, UnverifiedState> _states = new(StringComparer.Ordinal);
-    private readonly HashSet<UnverifiedState> _superseded = [];
+    private readonly Dictionary<string, KeptState> _states = new(StringComparer.Ordinal);
+    private readonly HashSet<KeptState> _superseded = [];
+    private readonly Dictionary<KeptState, MemoryBudget.Share> _shares = [];
     private readonly Dictionary<string, (int Failures, Backoff Wait)> _backoffs = new(StringComparer.Ordinal);
+    private readonly TimeSpan _maxBackoff;
+    private readonly MemoryBudget _memory;
 
-    /// <summary>The states that no incarnation has taken over yet, and those whose events must still be resent.</summary>
-    public IReadOnlyList<UnverifiedState> States
+    /// <param name="maxBackoff">The longest that POSTs are delayed.</param>
+    /// <param name="memory">Charged with the events and the deduplication window of each state.</param>
+    public StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
+    {
+        _maxBackoff = maxBackoff;
+        _memory = memory;
+        Changed = new ChangedStates(memory, Rounds);
+    }
+
+    /// <summary>The unverified states that no incarnation has taken over yet, and those whose events must be resent.</summary>
+    public IReadOnlyList<KeptState> States
     {
         get
         {
@@ -35,27 +45,39 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
 
     internal RepairRounds Rounds { get; } = new();
 
-    /// <summary>Whether a suspected loss may still affect a state. Running actors come first, since they may stop.</summary>
-    internal bool IsRepairing => Rounds.HasUncheckedActors || States.Any(state => state.CheckedRound < Rounds.Current);
+    internal ChangedStates Changed { get; }
 
-    /// <summary>Keeps a state until the database is known to have it. States never expire.</summary>
+    /// <summary>
+    /// Whether a suspected loss may still affect a state. Running actors are read first and last, since a state can move between
+    /// an actor and this class meanwhile.
+    /// </summary>
+    internal bool IsRepairing =>
+        Rounds.HasUncheckedActors || Changed.Unchecked.Count > 0 || States.Any(state => state.CheckedRound < Rounds.Current)
+        || Rounds.HasUncheckedActors;
+
+    /// <summary>Keeps a state until the database is known to have it. Such states never expire.</summary>
     public void AddState(
-        string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt, int checkedRound = 0)
+        string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt, int checkedRound = 0,
+        WriteTimes written = default)
     {
         lock (_lock)
         {
-            _states.GetValueOrDefault(id)?.Memory.Release();
-            _states[id] = Retain(id, snapshot, lineage, stoppedAt);
-            _states[id].CheckedRound = checkedRound;
+            if (FindState(id) is { } former)
+            {
+                Remove(former);
+            }
+
+            var state = new KeptState(id, snapshot, lineage, stoppedAt) { CheckedRound = checkedRound, Written = written };
+            _states[id] = Retain(state);
         }
     }
 
     /// <summary>The state that the previous incarnation has left for the next; null if there is none.</summary>
-    public UnverifiedState? FindState(string id)
+    public KeptState? FindState(string id)
     {
         lock (_lock)
         {
-            return _states.GetValueOrDefault(id);
+            return _states.GetValueOrDefault(id) ?? Changed.Find(id);
         }
     }
 
@@ -63,36 +85,53 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
     /// Replaces a state that cannot be restored with the events that remain to be resent. They are no longer offered to the next
     /// incarnation, and its own state does not replace them.
     /// </summary>
-    public void Supersede(UnverifiedState state, SubscriptionState remaining)
+    public void Supersede(KeptState state, SubscriptionState remaining)
     {
         lock (_lock)
         {
-            Remove(state);
+            Forget(state, RepairRounds.Lost);
             if (remaining.Held.Count > 0)
             {
-                _superseded.Add(
-                    Retain(state.SubscriptionId, new SubscriptionSnapshot(remaining, []), state.Lineage, state.StoppedAt));
+                _superseded.Add(Retain(new KeptState(state.SubscriptionId, new(remaining, []), state.Lineage, state.StoppedAt)
+                {
+                    CheckedRound = RepairRounds.Lost,
+                }));
             }
         }
     }
 
-    public bool Contains(UnverifiedState state)
+    public bool Contains(KeptState state)
     {
         lock (_lock)
         {
-            return _states.GetValueOrDefault(state.SubscriptionId) == state || _superseded.Contains(state);
+            return FindState(state.SubscriptionId) == state || _superseded.Contains(state);
         }
     }
 
-    public void Remove(UnverifiedState state)
+    /// <summary>Removes a state that an incarnation has taken over.</summary>
+    public void Remove(KeptState state)
     {
         lock (_lock)
         {
-            if (_superseded.Remove(state) || (Contains(state) && _states.Remove(state.SubscriptionId)))
+            Changed.Remove(state);
+            if (_shares.Remove(state, out var share))
             {
-                state.Memory.Release();
+                share.Release();
+                if (!_superseded.Remove(state))
+                {
+                    _states.Remove(state.SubscriptionId);
+                }
             }
         }
+    }
+
+    /// <summary>Removes a state that this node can no longer repair.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="checkedRound">The round in which the database had the state, or <see cref="RepairRounds.Lost"/>.</param>
+    public void Forget(KeptState state, int checkedRound)
+    {
+        Rounds.Forget(state.Written, checkedRound);
+        Remove(state);
     }
 
     /// <summary>
@@ -106,7 +145,7 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
             var isConsecutive = _backoffs.TryGetValue(id, out var previous) && !HasExpired(previous.Wait, now);
             var failures = isConsecutive ? Math.Min(previous.Failures + 1, MaxDoublings) : 1;
             var delay = InitialBackoff * Math.Pow(2, failures - 1);
-            _backoffs[id] = (failures, new Backoff(now, now + (delay < maxBackoff ? delay : maxBackoff)));
+            _backoffs[id] = (failures, new Backoff(now, now + (delay < _maxBackoff ? delay : _maxBackoff)));
         }
     }
 
@@ -138,30 +177,13 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
         }
     }
 
-    private UnverifiedState Retain(string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt)
+    private KeptState Retain(KeptState kept)
     {
-        var state = new UnverifiedState(id, snapshot, lineage, stoppedAt, new MemoryBudget.Share(memory, isRetained: true));
-        state.Memory.Hold(snapshot.State.Held, 0, snapshot.State.Deduplication.Bytes);
-        return state;
+        var state = kept.Snapshot.State;
+        _shares[kept] = new MemoryBudget.Share(_memory, isRetained: true);
+        _shares[kept].Hold(state.Held, 0, state.Deduplication.Bytes);
+        return kept;
     }
 
-    private bool HasExpired(Backoff wait, DateTimeOffset now) => now - wait.Until > maxBackoff;
-}
-
-/// <summary>The last durable state of a stopped actor, which the database may partly lack after a failover.</summary>
-public sealed class UnverifiedState(
-    string subscriptionId, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt, MemoryBudget.Share memory)
-{
-    public string SubscriptionId => subscriptionId;
-
-    public SubscriptionSnapshot Snapshot => snapshot;
-
-    public Lineage Lineage => lineage;
-
-    public DateTimeOffset StoppedAt => stoppedAt;
-
-    /// <summary>The last of the <see cref="RepairRounds"/> in which the database had this state; -1 if it is lost.</summary>
-    internal int CheckedRound { get; set; } = -1;
-
-    internal MemoryBudget.Share Memory => memory;
+    private bool HasExpired(Backoff wait, DateTimeOffset now) => now - wait.Until > _maxBackoff;
 }

@@ -4,18 +4,23 @@ using Akka.Event;
 using Akka.Persistence;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Actors;
 
 // Failed writes, and repair after a database failover. A standby that lagged behind lacks records that the primary had already
 // confirmed, so a state leaves memory only after a database check. If the actor is stopped without one, as by a failed write or
-// a shard restart, StoppedActors keeps the state and the next incarnation makes the check. RepairRules makes the decisions.
+// a shard restart, StoppedActors keeps the state and the next incarnation makes the check. It also keeps a state that a person
+// has just changed. RepairRules makes the decisions.
 public sealed partial class SubscriptionActor
 {
     private static readonly TimeSpan CheckRetryDelay = TimeSpan.FromSeconds(5);
 
     private Lineage _lineage = Lineage.None;
+
+    /// <summary>Includes the writes of earlier incarnations whose state this one has taken over.</summary>
+    private WriteTimes _written;
 
     /// <summary>The last record that this incarnation has recovered. Later records are its own.</summary>
     private long _recoveredRecord;
@@ -26,9 +31,11 @@ public sealed partial class SubscriptionActor
     /// <summary>The round in which the latest database check started; null before the first check.</summary>
     private int? _checkRound;
 
-    protected override bool HasStateToRepair => _services.Stopped.FindState(_id) is not null;
+    protected override bool HasStateToRepair => _services.Stopped.FindState(_id) is { } kept && MayBeLost(kept);
 
     private RepairRounds Rounds => _services.Stopped.Rounds;
+
+    private bool MayBeLost(KeptState kept) => !kept.WasVerified || kept.CheckedRound < Rounds.Current;
 
     /// <summary>
     /// Stops the actor. Later decisions assumed that the rejected record would be stored, so the state must be recovered.
@@ -62,6 +69,12 @@ public sealed partial class SubscriptionActor
                 break;
             case ReplayedMessage { Persistent: var replayed }:
                 _lineage = _lineage.WithRecord(replayed.SequenceNr, replayed.WriterGuid);
+                // A change whose reply was lost is confirmed by its retry, which writes only a barrier.
+                if (replayed.Payload is SubscriptionEvent record && WriteTimes.IsChange(record))
+                {
+                    _written = _written.With(record, record.At);
+                }
+
                 break;
             case WriteMessagesSuccessful or WriteMessagesFailed when IsRecovering:
                 // Drop the reply to a write from before a restart. It carries no instance id, so Akka would take it for the end
@@ -98,7 +111,16 @@ public sealed partial class SubscriptionActor
         DropSecretCache();
         if (wasRunning && _machine.NeedsDatabaseCheck)
         {
-            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, Rounds.GetChecked(this));
+            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, Rounds.GetChecked(this), _written);
+        }
+        else if (wasRunning)
+        {
+            _services.Stopped.Changed.Add(new KeptState(_id, _machine.Snapshot, _lineage, Now)
+            {
+                WasVerified = true,
+                CheckedRound = Rounds.GetChecked(this),
+                Written = _written,
+            });
         }
 
         Rounds.Remove(this);
@@ -197,6 +219,8 @@ public sealed partial class SubscriptionActor
             return;
         }
 
+        // Register first, so that the node does not seem to have finished its repair while the state moves.
+        Rounds.SetChecked(this, _checkRound!.Value);
         // FailoverRepair may have finished with the state in the meantime.
         if (_services.Stopped.FindState(_id) is { } kept)
         {
@@ -223,16 +247,27 @@ public sealed partial class SubscriptionActor
         Stash.UnstashAll();
     }
 
-    private void Resolve(UnverifiedState kept, Repair repair)
+    private void Resolve(KeptState kept, Repair repair)
     {
         switch (repair)
         {
             case Repair.None:
+                _written = _written.Max(kept.Written);
                 _services.Stopped.Remove(kept);
                 break;
             case Repair.Restore:
                 // Keep the state until the next incarnation has recovered it.
-                _services.Stopped.AddState(_id, kept.Snapshot, RestoredLineage(), kept.StoppedAt, _checkRound!.Value);
+                _services.Stopped.AddState(
+                    _id, kept.Snapshot, RestoredLineage(), kept.StoppedAt, _checkRound!.Value, kept.Written.RestoredAt(Now));
+                break;
+            case Repair.Resend when kept.WasVerified:
+                // Without a loss, the subscription has run on another node, which has deleted the state's last record.
+                if (MayBeLost(kept))
+                {
+                    Log.Warning("Subscription {0}: the journal has continued without recent changes; check the settings", _id);
+                }
+
+                _services.Stopped.Forget(kept, RepairRounds.Lost);
                 break;
             case Repair.Resend:
                 var remaining = RepairRules.WithOnlyLostEvents(kept.Snapshot.State, kept.StoppedAt, _machine.Durable);
@@ -344,6 +379,7 @@ public sealed partial class SubscriptionActor
             ReportRestored();
             Transition(LifecycleTrigger.Passivate);
             _lineage = RestoredLineage();
+            _written = _written.RestoredAt(Now);
             RestartThroughShard();
         }
         else if (check == Lifecycle.CheckingToPassivate)

@@ -10,7 +10,7 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>
-/// Gets events that only this node's memory may still have back into the database, without waiting for their subscriptions' next
+/// Gets states that only this node's memory may still have back into the database, without waiting for their subscriptions' next
 /// writes. Runs on every node.
 /// </summary>
 internal sealed partial class FailoverRepair(
@@ -33,13 +33,14 @@ internal sealed partial class FailoverRepair(
     /// <summary>Longer than sharding takes to restart the actors that it remembers.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
-    private HashSet<UnverifiedState> _previous = [];
+    private HashSet<KeptState> _previous = [];
 
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         stopped.RemoveExpiredBackoffs(Clock.GetUtcNow());
+        stopped.Changed.Trim(Clock.GetUtcNow());
         var states = stopped.States;
-        var waiting = states.Where(_previous.Contains).ToList();
+        var waiting = states.Where(_previous.Contains).Concat(stopped.Changed.Unchecked).ToList();
         _previous = [.. states];
         await Parallel.ForEachAsync(
             waiting, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
@@ -60,19 +61,33 @@ internal sealed partial class FailoverRepair(
     /// <summary>
     /// Starts the next incarnation, which sharding may have forgotten. On this node, it takes over the state before it replies.
     /// </summary>
-    private async ValueTask ResolveAsync(UnverifiedState state, CancellationToken cancellationToken)
+    private async ValueTask ResolveAsync(KeptState state, CancellationToken cancellationToken)
     {
         if (!stopped.Contains(state))
         {
             return;
         }
 
-        // The journal may have lost the subscription's creation too.
         var id = state.SubscriptionId;
+        var round = stopped.Rounds.Current;
+        if (state.WasVerified && await IsStoredAsync(state))
+        {
+            state.CheckedRound = round;
+            return;
+        }
+
+        // The journal may have lost the subscription's creation too.
         directory.Remember(id);
         var view = await client.AskAsync(new GetSubscription(id), cancellationToken, Interval);
         if (view.Rejection?.Reason == CommandError.Unavailable || !stopped.Contains(state))
         {
+            return;
+        }
+
+        if (state.WasVerified)
+        {
+            LogMoved(id);
+            stopped.Forget(state, RepairRounds.Lost);
             return;
         }
 
@@ -89,11 +104,16 @@ internal sealed partial class FailoverRepair(
                 : await TryResendAsync(state, cancellationToken));
         if (isDone)
         {
-            stopped.Remove(state);
+            stopped.Forget(state, decision.Repair == Repair.None ? round : RepairRounds.Lost);
         }
     }
 
-    private async Task<bool> TryResendAsync(UnverifiedState state, CancellationToken cancellationToken)
+    /// <summary>Only compares, since a state that has another owner is never restored. Most states then need no actor.</summary>
+    private async Task<bool> IsStoredAsync(KeptState state) =>
+        await lostRecords.RepairAsync(state.SubscriptionId, state.Snapshot, state.Lineage, otherOwnerAt: long.MaxValue)
+            is { Repair: Repair.None };
+
+    private async Task<bool> TryResendAsync(KeptState state, CancellationToken cancellationToken)
     {
         var (id, kept) = (state.SubscriptionId, state.Snapshot.State);
         var (resent, isDone) = (0, true);
@@ -132,7 +152,7 @@ internal sealed partial class FailoverRepair(
     }
 
     /// <summary>Reports the events that the subscription lacks. Returns false if it did not reply.</summary>
-    private async Task<bool> TryDiscardAsync(UnverifiedState state, string reason, CancellationToken cancellationToken)
+    private async Task<bool> TryDiscardAsync(KeptState state, string reason, CancellationToken cancellationToken)
     {
         var lost = new List<QueuedEvent>();
         foreach (var events in RepairRules.EventsToResend(state.Snapshot.State, state.StoppedAt).Chunk(IdsPerQuery))
@@ -159,6 +179,12 @@ internal sealed partial class FailoverRepair(
 
     [LoggerMessage(LogLevel.Warning, "Failed to restart stopped subscriptions; will retry: {Fault}")]
     protected override partial void LogFailure(string fault);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Subscription {Subscription}: cannot restore recent changes, because it has moved to another node; check the settings"
+    )]
+    private partial void LogMoved(string subscription);
 
     [LoggerMessage(LogLevel.Warning, "Subscription {Subscription}: resent {Count} lost events from memory")]
     private partial void LogResent(string subscription, int count);

@@ -94,6 +94,8 @@ public sealed partial class MemoryBudget(
     /// <summary>Whether the hard limit is reached, at which every new event is rejected.</summary>
     public bool IsUsedUp => Volatile.Read(ref _staying) >= limit;
 
+    public long WindowBudget => windowBudget;
+
     /// <summary>The fraction of the windows' budget in use. Work that is due can take it above 1.</summary>
     public double WindowsUsed => ShareOfWindowBudget(Volatile.Read(ref _windows));
 

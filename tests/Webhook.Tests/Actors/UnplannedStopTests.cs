@@ -91,12 +91,75 @@ public sealed class UnplannedStopTests : ActorSpec
     }
 
     [Fact]
-    public void A_passivated_actor_leaves_nothing()
+    public void A_passivated_actor_that_only_got_events_leaves_nothing_but_the_time_of_its_last_write()
     {
         var actor = StartSubscription();
-        actor.Tell(ExpectSleep().StopMessage);
-        ExpectTerminated(actor);
-        Assert.Empty(Services.Stopped.States);
+        Time.Advance(TimeSpan.FromSeconds(1));
+        actor.Tell(new PauseSubscription(Id), TestActor);
+        ExpectMsg<SubscriptionView>();
+        var changedAt = Time.Now;
+        AwaitPassivation(actor);
+        Time.Advance(TimeSpan.FromHours(1));
+        Accept(actor = StartActor(), 1);
+        var writtenAt = Time.Now;
+
+        AwaitPassivation(actor);
+
+        Assert.Null(Services.Stopped.FindState(Id));
+        Services.Stopped.Rounds.Begin();
+        Assert.Equal(new WriteTimes(writtenAt, changedAt), Services.Stopped.Rounds.Unrepairable);
+    }
+
+    [Fact]
+    public void A_changed_subscription_is_restored_although_it_was_passivated_twice()
+    {
+        AwaitPassivation(StartSubscription());
+        var actor = StartActor();
+        View(actor);
+        AwaitPassivation(actor);
+        Assert.False(Services.Stopped.IsRepairing);
+        Services.Stopped.Rounds.Begin();
+        Assert.True(Services.Stopped.IsRepairing);
+        Surroundings.OnRepair = _ => Task.FromResult(Restored);
+
+        ExpectTerminated(StartActor());
+
+        Assert.False(Services.Stopped.IsRepairing);
+        Assert.Equal(default, Services.Stopped.Rounds.Unrepairable);
+        Assert.Equal(Time.Now, Assert.Single(Services.Stopped.States).Written.LastChange);
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void A_state_that_cannot_be_restored_is_unrepairable_and_is_resent_only_if_it_was_never_verified(
+        bool isPassivated, int statesToResend)
+    {
+        var actor = StartSubscription();
+        actor.Tell(new PauseSubscription(Id), TestActor);
+        ExpectMsg<SubscriptionView>();
+        var changedAt = Time.Now;
+        Accept(actor, 1);
+        (isPassivated ? AwaitPassivation : (Action<IActorRef>)Stop)(actor);
+        var kept = Services.Stopped.FindState(Id)!;
+        var lacking = kept.Snapshot.State.Held.Find("event-1")! with { EventId = "lost", Position = 99 };
+        Services.Stopped.Remove(kept);
+        var snapshot = kept.Snapshot with { State = kept.Snapshot.State with { Held = EventQueue.None.Enqueue(lacking) } };
+        if (isPassivated)
+        {
+            Services.Stopped.Changed.Add(new(Id, snapshot, kept.Lineage, Time.Now) { WasVerified = true, Written = kept.Written });
+        }
+        else
+        {
+            Services.Stopped.AddState(Id, snapshot, kept.Lineage, Time.Now, written: kept.Written);
+        }
+
+        Surroundings.OnRepair = known => Task.FromResult(new RepairDecision(Repair.Resend, known.State.LastRecord));
+
+        View(StartActor());
+
+        Assert.Equal(changedAt, Services.Stopped.Rounds.Unrepairable.LastChange);
+        Assert.Equal(statesToResend, Services.Stopped.States.Count);
     }
 
     [Fact]
@@ -231,6 +294,12 @@ public sealed class UnplannedStopTests : ActorSpec
         Region.ExpectMsg<GetSubscription>();
         ExpectTerminated(actor);
         Assert.Single(Services.Stopped.States);
+    }
+
+    private void AwaitPassivation(IActorRef actor)
+    {
+        actor.Tell(ExpectSleep().StopMessage);
+        ExpectTerminated(actor);
     }
 
     private void SuspectLoss(IActorRef actor)

@@ -133,6 +133,8 @@ public sealed class WaitingBacklogTests : ActorSpec
     private void StartBacklogs()
     {
         Array.ForEach(Customers, StoreBacklog);
+        // An unloaded subscription would keep its state for an hour after its creation.
+        Time.Advance(TimeSpan.FromHours(1));
         Services = Services with { Stopped = new StoppedActors(Interval, Services.Memory) };
         _others.Hold(EventQueue.None, NoRoom);
         foreach (var id in Customers)

@@ -22,7 +22,8 @@ public sealed class WindowUnloadingTests : ActorSpec
         _others = new MemoryBudget.Share(memory);
     }
 
-    private bool IsLoaded => Services.Memory.WindowsUsed > _othersUsed;
+    /// <summary>The subscription has just been created, so its unloaded state may still count against the budget.</summary>
+    private bool IsLoaded => Services.Memory.WindowsUsed > _othersUsed && Services.Stopped.Changed.Find(Id) is null;
 
     [Fact]
     public void An_idle_actor_passivates_early_but_only_after_a_successful_database_check()

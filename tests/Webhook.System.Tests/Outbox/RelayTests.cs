@@ -63,6 +63,7 @@ public sealed class RelayTests
         await second.UntilReadinessAsync(HttpStatusCode.ServiceUnavailable);
         await InsertAsync(database);
         await clusterServer.RestoreAsync(folder.File);
+        await node.RecoverAsync();
         await node.StartAsync();
         (await node.Api.PostAsync("/v1/subscriptions/a/resume", null)).EnsureSuccessStatusCode();
 

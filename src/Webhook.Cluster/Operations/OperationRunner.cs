@@ -175,9 +175,10 @@ internal sealed class OperationRunner(
         }
 
         var by = isCustomer ? $"the customer ({source ?? key})" : key;
-        if (Uri.TryCreate(operation.CallbackUrl, UriKind.Absolute, out var url))
+        var host = Uri.TryCreate(operation.CallbackUrl, UriKind.Absolute, out var url) ? HostName.ToAscii(url) : null;
+        if (host is not null && outcome == Done)
         {
-            _log.LogInformation("Callback URL of {Subscription} was set to the host {Host} by {By}", id, url.IdnHost, by);
+            _log.LogInformation("Callback URL of {Subscription} was set to the host {Host} by {By}", id, host, by);
         }
 
         if (operation.Settings.Count > 0)
@@ -188,9 +189,9 @@ internal sealed class OperationRunner(
                 string.Join(", ", operation.Settings), by, result);
         }
 
+        string?[] details = [operation.Detail, host is null ? null : $"host: {host}", source];
         audit.Add(
-            isCustomer ? AuditEntry.PortalLink : key, change, id,
-            string.Join(", ", new[] { operation.Detail, source }.OfType<string>()), isConfirmed: outcome == Done,
-            operation.ListDiscarded?.Invoke());
+            isCustomer ? AuditEntry.PortalLink : key, change, id, string.Join(", ", details.OfType<string>()),
+            isConfirmed: outcome == Done, operation.ListDiscarded?.Invoke());
     }
 }

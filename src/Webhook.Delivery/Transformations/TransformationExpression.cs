@@ -51,7 +51,8 @@ internal sealed class TransformationExpression(
         if (!_gate.TryEnter())
         {
             // The other evaluation may be costly, so parse a copy instead of blocking this thread.
-            return ExpressionBuilder.Build(source).Evaluate(payload, subscriptionId, eventId, isTest, budget, read, standardMerge);
+            return ExpressionBuilder.Build(source)
+                .Evaluate(payload, subscriptionId, eventId, isTest, budget, read, standardMerge);
         }
 
         try

@@ -45,10 +45,9 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
         Assert.Matches(
             @"event-1\tparked\tSample Sampleson\tsample@example.com\tA Sample Lesson\t1\t",
             await OkAsync(node, "event", "list", "--subscription", "customer-1", "--search", "SAMPLE@", "--state", "parked"));
-        Assert.Contains(
-            $"curl -X POST -i -g --path-as-is '{endpoint.Url}' ",
-            await OkAsync(node, "event", "show", "event-1", "--subscription", "customer-1"),
-            StringComparison.Ordinal);
+        Assert.Matches(
+            $"(?s)current URL.*curl -X POST -i -g --path-as-is '{endpoint.Url}' ",
+            await OkAsync(node, "event", "show", "event-1", "--subscription", "customer-1"));
 
         endpoint.Answer = _ => 200;
         Assert.Matches(@"outcome +Delivered", await OkAsync(node, "subscription", "test", "customer-1"));

@@ -37,13 +37,13 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
 
         string[] expected =
         [
-            "loopback|create|a||done",
+            "loopback|create|a|host: example.com|done",
             "loopback|replay|a|events: 0|done",
             "loopback|change of settings|a|max_in_flight|done",
             "staff|replay|a|events: 0|done",
             "staff|replay of all parked|a|events: 0|done",
             $"{AuditEntry.PortalLink}|replay of a time range|a|events: 0, link issued by ops|done",
-            $"{AuditEntry.PortalLink}|create|b|invitation issued by ops|done",
+            $"{AuditEntry.PortalLink}|create|b|host: example.com, invitation issued by ops|done",
             "staff|cancel|a||unknown",
         ];
         await Eventually.TrueAsync(async () => (await EntriesAsync()).Contains(expected[^1]), "the last entry is written");

@@ -65,7 +65,7 @@ public sealed class AuditLogTests
         var newest = await node.GetAsync("/v1/audit?limit=3");
         Assert.Equal(["ops: erase a learner () events: 0, subscriptions: 0", "ops: drop (a) event-1", "ops: pause (a) "], Words(newest));
         var rest = await node.GetAsync($"/v1/audit?before={newest.GetProperty("next")}");
-        Assert.Equal(["ops: create (b) ", "ops: create (a) "], Words(rest));
+        Assert.Equal(["ops: create (b) host: example.com", "ops: create (a) host: example.com"], Words(rest));
         Assert.Null(rest.GetProperty("next").GetString());
         Assert.Equal(3, Words(await node.GetAsync($"/v1/audit?subscription=a&since={DateTimeOffset.UtcNow.AddHours(-1):yyyy-MM-ddTHH:mm:ssZ}")).Count);
         Assert.Empty(Words(await node.GetAsync("/v1/audit?until=2026-01-01T00:00:00Z")));
@@ -128,7 +128,8 @@ public sealed class AuditLogTests
             () => log.Any(line => line.Contains("audit entries", StringComparison.Ordinal)), "the write has failed");
         await ExecuteAsync(database, "ALTER TABLE away RENAME TO webhook_audit");
         await Eventually.TrueAsync(
-            async () => Words(await node.GetAsync("/v1/audit")) is ["loopback: create (a) "], "the entry is written");
+            async () => Words(await node.GetAsync("/v1/audit")) is ["loopback: create (a) host: example.com"],
+            "the entry is written");
     }
 
     private static void Use(ApiNode node, string key) => node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", key);

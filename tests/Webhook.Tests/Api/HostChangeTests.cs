@@ -91,7 +91,7 @@ public sealed class HostChangeTests(SharedNode shared) : IClassFixture<SharedNod
         Assert.True(view.GetProperty("authorization_set").GetBoolean());
         await Eventually.TrueAsync(
             async () => $"{await shared.Node.GetAsync($"/v1/audit?subscription={_id}")}"
-                .Contains("keep_credentials", StringComparison.Ordinal),
+                .Contains("keep_credentials, host: 127.0.0.2\"", StringComparison.Ordinal),
             "the audit entry");
     }
 

@@ -14,7 +14,8 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <param name="Payload">The request body.</param>
 /// <param name="Attempts">The delivery attempts, oldest first.</param>
 /// <param name="Curl">
-/// A freshly signed curl command that reproduces the POST, with a placeholder for the <c>Authorization</c> value.
+/// A freshly signed curl command that posts the event to the subscription's current URL, which may not be the URL that received
+/// the event. It has a placeholder for the <c>Authorization</c> value.
 /// </param>
 internal sealed record EventDetail(
     string EventId,

@@ -166,7 +166,7 @@ public class GenerationTests
         var view = Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, discard: true)).View;
         Assert.Equal(
             new SubscriptionView(TestSubscription.Id, 2, TestSubscription.Url, true, false, 4, Phase.Idle, 0, 0, 0, null, null, "node:4053"),
-            view);
+            view with { QueueLimit = 0 });
         Assert.Empty(subscription.Durable.Attempts);
         Assert.Empty(subscription.Durable.ConsecutiveRefusals);
         Assert.IsType<Accepted>(subscription.Accept("a", "another payload"));

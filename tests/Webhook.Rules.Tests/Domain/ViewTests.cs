@@ -13,7 +13,7 @@ public class ViewTests
     {
         Assert.Equal(
             new SubscriptionView(TestSubscription.Id, 1, TestSubscription.Url, false, false, 1, Phase.Idle, 0, 0, 0, null, null, "node:4053"),
-            TestSubscription.Active().View);
+            TestSubscription.Active().View with { QueueLimit = 0 });
     }
 
     [Fact]

@@ -109,7 +109,7 @@ internal sealed class RandomLife
 
         if (Subscription.Durable.IsCancelled)
         {
-            Subscription.Put(url: TestSubscription.Url, discard: true);
+            Subscription.Put(url: Subscription.Durable.Settings!.CallbackUrl, discard: true);
         }
 
         Subscription.Resume();

@@ -159,7 +159,7 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
         await PutAsync(node, "secrets", new { contact_email = "old@example.com", headers = new { Old = "x" } });
         await PutAsync(node, "tokens", new { oauth = new { scope = "old" } });
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/plain-1/resume");
-        await node.CreateAsync("plain-2", $"{Url}/former");
+        await PutAsync(node, "plain-2?discard=false", new { callback_url = $"{Url}/former" });
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/plain-3/pause");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/plain-4");
         Assert.DoesNotContain("secrets again", (await ImportAsync(node, json)).Output, StringComparison.Ordinal);

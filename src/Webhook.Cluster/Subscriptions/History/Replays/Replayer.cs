@@ -5,7 +5,6 @@ using Webhook.Delivery;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using Webhook.Domain.Events;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.History;

@@ -264,7 +264,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 // The caller may have received an earlier outcome of the same event meanwhile.
                 foreach (var outcome in chunk.Where(IsWanted))
                 {
-                    var parts = known.GetValueOrDefault(outcome.PayloadRecord) ?? read.GetValueOrDefault(outcome.PayloadRecord);
+                    var parts = known.GetValueOrDefault(outcome.PayloadRecord)
+                        ?? read.GetValueOrDefault(outcome.PayloadRecord)?.Value;
                     var found = outcome.ToEvent(parts ?? []);
                     if (!dropped.Contains(found.EventId, found.At, outcome.PayloadRecord))
                     {
@@ -464,11 +465,13 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         }
     }
 
-    private async Task<Dictionary<long, IReadOnlyList<SubscriptionEvent>>> ReadPayloadRecordsAsync(
+    /// <summary>A record is parsed on first use, because an earlier replay's copy of a payload is usually not needed.</summary>
+    private async Task<Dictionary<long, Lazy<IReadOnlyList<SubscriptionEvent>>>> ReadPayloadRecordsAsync(
         string subscriptionId, IReadOnlyCollection<long> numbers, CancellationToken cancellation)
     {
         var rows = numbers.Count == 0 ? [] : await journal.RowsAsync(subscriptionId, numbers, cancellation);
-        return rows.Where(row => JournalRecords.WithPayloads.Contains(row.Manifest)).ToDictionary(row => row.Record, ReadParts);
+        return rows.Where(row => JournalRecords.WithPayloads.Contains(row.Manifest))
+            .ToDictionary(row => row.Record, row => new Lazy<IReadOnlyList<SubscriptionEvent>>(() => ReadParts(row)));
     }
 
     /// <param name="Record">The record of the outcome.</param>

@@ -34,6 +34,13 @@ internal sealed class RestoreRules(
 
     public RestoreDecision Decide()
     {
+        if (restored is { Cancelled: true } && LastLostStartOrEnd?.Change == RemoveCustomer && !IsActiveInExport)
+        {
+            // The recovery repeats the removal, which leaves no setting to compare.
+            return new RestoreDecision(
+                null, [], ShouldBeActive: false, IsRowOutdated: false, RevokesLinks: false, MayHaveNewSecrets: false);
+        }
+
         var newer = CompareSettings();
         var isRowOutdated = row is not null && restored is not null && newer == Newer.Database;
         var imports = row is not null && !isRowOutdated && (newer == Newer.Export || _differences.Count == 0);

@@ -38,7 +38,9 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
 
         Assert.Equal(["changed-late", "dropped-many", "returned", "transferred"], report.Paused);
         Assert.Equal(["changed-late", "dropped-many", "paused", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
-        Assert.Equal(["cancelled"], await InPhaseAsync(node, "Cancelled"));
+        Assert.Equal(["cancelled", "removed"], await InPhaseAsync(node, "Cancelled"));
+        Assert.False((await node.GetAsync("/v1/subscriptions/removed")).GetProperty("authorization_set").GetBoolean());
+        Assert.DoesNotContain("removed", report.Reasons.Keys);
         Assert.Equal(["signed-up-late"], report.Missing);
         Assert.Equal(NewUrl, (await node.GetAsync("/v1/subscriptions/moved")).GetProperty("callback_url").GetString());
         Assert.True((await node.GetAsync("/v1/subscriptions/signed-up")).GetProperty("authorization_set").GetBoolean());
@@ -210,7 +212,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             string[] existing =
             [
                 "unchanged", "moved", "rotated", "cancelled", "returned", "transferred", "paused", "resumed", "unlinked",
-                "dropped", "dropped-many", "erased", "changed-late"
+                "dropped", "dropped-many", "erased", "changed-late", "removed"
             ];
             await Task.WhenAll(existing.Select(id => PutAsync(id, new { callback_url = OldUrl, authorization = "Bearer old" })));
             await Task.WhenAll(node.SendAsync("dropped", "before-backup"), node.SendAsync("dropped", "kept"), node.SendAsync("returned", "held"));
@@ -218,6 +220,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
                 HttpMethod.Post, "/v1/subscriptions/erased/events",
                 """{"user":{"id":"7","name":"Ann","email":"ann@example.com"},"lesson":{"id":"1","title":"A"},"completed_at":"2026-01-01T00:00:00Z"}""", "anns");
             await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/returned");
+            await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/removed");
             await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/resumed/pause");
             await ReadAuditLogAsync(latest: "resumed");
             await AgeAuditLogAsync(TimeSpan.FromMinutes(2));
@@ -258,6 +261,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await PutAsync("signed-up", new { callback_url = NewUrl, authorization = "Bearer new" });
             await PutAsync("returned?discard=false", new { callback_url = NewUrl });
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/cancelled");
+            await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/removed/remove");
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/transferred");
             await PutAsync("transferred?discard=false", new { callback_url = NewUrl });
             await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/paused/pause");

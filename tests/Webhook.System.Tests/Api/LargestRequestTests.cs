@@ -23,7 +23,7 @@ public sealed class LargestRequestTests(NodeTrio trio)
         var dropped = await PostAsync(node, $"/v1/subscriptions/{id}/drop", new { events });
         var resolved = await PostAsync(node, $"/v1/subscriptions/{id}/rejections/resolve", new { events });
 
-        Assert.Equal(events.Count, replayed.GetProperty("queued").GetInt32());
+        Assert.Equal(events.Count, replayed.GetProperty("already_queued").GetInt32());
         Assert.Equal(events.Count, dropped.GetProperty("dropped").GetInt32());
         Assert.Equal(events.Count, resolved.GetProperty("not_found").GetArrayLength());
     }

@@ -63,7 +63,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         if (replayed.HasMore)
         {
             // A count would be out of date within a second. LastReplay shows the final count.
-            return new(Severity.Info, "Replay started. It continues in the background, and the event list shows how it ends.");
+            return new(Severity.Info, "Replay started in the background. Its status and final count appear with the events.");
         }
 
         var missing = DescribeNotFound(replayed.NotFound) ?? ReplayProgress.DescribeExpired(replayed);

@@ -121,7 +121,7 @@ internal sealed class ChaosRun(ChaosSettings settings)
             var untouched = new UntouchedSubscriptions(fleet, endpoints);
             var injector = new FaultInjector(
                 fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), outboxes,
-                _progress);
+                new OperatorChanges(fleet, database, endpoints), _progress);
             await using var readiness = new ReadinessMonitor(fleet, database);
             var faults = await new FaultLoop(settings, kinds, injector, _progress).RunAsync(cancellation);
             var drain = await new FinalDrain(fleet, endpoints, senders, direct, all, _progress).RunAsync(cancellation);

@@ -28,6 +28,8 @@ internal sealed class DatabaseFault(DatabasePair servers, NodeFleet fleet, Plann
 
     private DateTimeOffset _standbyStoppedAt;
 
+    public bool IsFailover => step.Kind is not (FaultKind.Database or FaultKind.ReadOnly);
+
     public bool IsLossy => step.Kind == FaultKind.AsyncFailover;
 
     /// <summary>How many journal records the promoted standby lacked; null without an asynchronous failover.</summary>

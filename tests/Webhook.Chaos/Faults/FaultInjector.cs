@@ -8,7 +8,7 @@ namespace Webhook.Chaos.Faults;
 /// <summary>Injects one planned fault, then waits until the cluster has healed and the waiting events have been delivered.</summary>
 internal sealed class FaultInjector(
     NodeFleet fleet, DatabasePair database, JournalAuditor journal, IReadOnlyList<string> busy, UntouchedSubscriptions untouched,
-    DirectTraffic direct, Outboxes outboxes, Progress progress)
+    DirectTraffic direct, Outboxes outboxes, OperatorChanges operators, Progress progress)
 {
     private readonly LossReportCheck _lossReports = new(fleet);
 
@@ -22,6 +22,7 @@ internal sealed class FaultInjector(
 
         // A node may have exited since the last fault healed. Until it has rejoined, it could neither survive nor report this fault.
         await fleet.HealedAsync(cancellation);
+        var customers = databaseFault is { IsFailover: true } ? await operators.PrepareAsync(cancellation) : [];
         var placement = await fleet.PlacementAsync([.. busy, .. untouchedIds], cancellation);
         var targets = ChooseTargets(steps, placement);
         var affected = placement
@@ -45,6 +46,7 @@ internal sealed class FaultInjector(
         var lagging = databaseFault is { IsLossy: true }
             ? direct.SendDuringLagAsync(placement, () => databaseFault.StandbyGap is not null, cancellation)
             : null;
+        var changing = operators.MakeAsync(customers, cancellation);
         var outcomes = await Task.WhenAll(targets
             .Select(t => new NodeFault(t.Node, fleet.Network, database.AllPorts, mayLoseQuorum).InjectAsync(t.Step, cancellation))
             .Concat(databaseFault is null ? [] : [databaseFault.InjectAsync(cancellation)])
@@ -81,12 +83,21 @@ internal sealed class FaultInjector(
         var undelivered = await direct.WaitForDeliveryAsync(due, record.UntouchedDeadline, cancellation);
         var misreported = await _lossReports.CheckAsync(record.LostRecords is null ? null : record.StandbyGap?.From, survivors, cancellation);
         var unresent = await outboxes.WaitUntilCurrentAsync(cancellation);
+        var changes = await changing;
+        var undone = await operators.CheckAsync(changes, databaseFault is { IsLossy: true }, survivors, cancellation);
+        if (customers.Count > 0)
+        {
+            progress.Log($"Checked {changes.Count} changes that nodes confirmed during the failover");
+        }
+
+        var noChanges = fault.Kind == FaultKind.AsyncFailover && changes.Count == 0 ? "No change was confirmed during the lag." : null;
         var noSurvivor = fault.Kind == FaultKind.KillMajority && survivors.Count == 0 ? "The remaining node exited instead of taking over." : null;
         record = record with
         {
             Violations =
             [
                 .. outcomes.Select(o => o.Violation).Append(noSurvivor).Append(undelivered).Append(unresent).OfType<string>(),
+                .. undone.Append(noChanges).OfType<string>(),
                 .. misreported
             ]
         };

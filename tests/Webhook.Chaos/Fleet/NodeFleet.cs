@@ -59,6 +59,14 @@ internal sealed class NodeFleet : IAsyncDisposable
         $"subscription {id} is created",
         cancellation);
 
+    public async Task CreatePausedSubscriptionAsync(string id, string url, CancellationToken cancellation)
+    {
+        var (path, goal) = ($"/v1/subscriptions/{id}", $"subscription {id} is created and paused");
+        await RequestAsync(
+            () => new(HttpMethod.Put, path) { Content = JsonContent.Create(new { callback_url = url }) }, goal, cancellation);
+        await RequestAsync(() => new(HttpMethod.Post, $"{path}/pause"), goal, cancellation);
+    }
+
     /// <summary>Sends an event over HTTP until it is accepted.</summary>
     public Task SendAsync(LessonCompleted lesson, CancellationToken cancellation) => RequestAsync(
         () => new HttpRequestMessage(HttpMethod.Post, $"/v1/subscriptions/{lesson.SubscriptionId}/events")

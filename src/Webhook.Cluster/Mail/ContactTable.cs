@@ -1,3 +1,4 @@
+using System.Linq.Expressions;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
@@ -14,7 +15,8 @@ namespace Webhook.Cluster.Mail;
 /// Stores each subscription's contact verification status, the address notified last, and its <see cref="SentNotices"/>.
 /// Addresses are stored as hashes (<see cref="CustomerLinks.HashContact"/>), so a new address starts out unverified.
 /// </summary>
-public sealed class ContactTable(Database database)
+public sealed class ContactTable(Database database, TimeProvider? clock = null, ConfirmedChanges? changes = null)
+    : IRepeater<ContactTable.StatusChange>
 {
     public const string Name = "webhook_contacts";
 
@@ -24,7 +26,7 @@ public sealed class ContactTable(Database database)
         engine => $"id {engine.IdType} NOT NULL PRIMARY KEY, confirmed {AddressType}, "
             + $"declined {AddressType}, told {AddressType}, parked_told_at {NumberType}, verification_sent_to {AddressType}, "
             + $"verification_sent_at {NumberType}, verification_count {NumberType}, "
-            + "filter_told_at bigint NULL, certificate_told_for bigint NULL",
+            + "filter_told_at bigint NULL, certificate_told_for bigint NULL, status_at bigint NULL",
         AddColumnsAsync);
 
     /// <summary>The column type for a hashed email address; empty if there is none.</summary>
@@ -73,11 +75,9 @@ public sealed class ContactTable(Database database)
         string subscriptionId, string contact, bool isVerified, bool force, CancellationToken cancellationToken)
     {
         var (confirmed, declined) = isVerified ? (contact, "") : ("", contact);
-        return TryUpdateAsync(
-            subscriptionId,
-            row => row.Where(r => force || (isVerified ? r.Declined : r.Confirmed) != contact)
-                .Set(r => r.Confirmed, confirmed).Set(r => r.Declined, declined),
-            cancellationToken);
+        return ChangeStatusAsync(
+            new StatusChange(subscriptionId, confirmed, declined),
+            r => force || (isVerified ? r.Declined : r.Confirmed) != contact, cancellationToken);
     }
 
     /// <summary>Records what the current contact has been told.</summary>
@@ -130,10 +130,24 @@ public sealed class ContactTable(Database database)
         return true;
     }
 
+    /// <summary>Deletes a former customer's data. The row keeps the time, so that no earlier status is written again.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public Task DeleteAsync(string subscriptionId, CancellationToken cancellationToken) => WriteAsync(
-        connection => connection.GetTable<ContactRecord>().Where(r => r.Id == subscriptionId).DeleteAsync(cancellationToken),
-        cancellationToken);
+    public Task ClearAsync(string subscriptionId, CancellationToken cancellationToken) =>
+        ChangeStatusAsync(new StatusChange(subscriptionId, Confirmed: "", Declined: ""), _ => true, cancellationToken);
+
+    /// <summary>Records an opt-out that the database has lost, unless the status has changed since then.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task<bool> RestoreOptOutAsync(
+        string subscriptionId, string contact, DateTimeOffset at, CancellationToken cancellationToken) =>
+        RestoreAsync(new StatusChange(subscriptionId, Confirmed: "", contact, at.UtcTicks), cancellationToken);
+
+    async Task IRepeater<StatusChange>.RepeatAsync(IReadOnlyList<StatusChange> lost, CancellationToken cancellationToken)
+    {
+        foreach (var change in lost)
+        {
+            await RestoreAsync(change, cancellationToken);
+        }
+    }
 
     /// <summary>Reads the state of the rate limit on verification emails.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
@@ -160,6 +174,46 @@ public sealed class ContactTable(Database database)
                 .Set(r => r.VerificationCount, next.Count),
             cancellationToken);
     }
+
+    private static IUpdatable<ContactRecord> SetStatus(IQueryable<ContactRecord> row, StatusChange change)
+    {
+        var update = row.Set(r => r.Confirmed, change.Confirmed).Set(r => r.Declined, change.Declined)
+            .Set(r => r.StatusAt, change.At);
+        if (!change.IsRemoval)
+        {
+            return update;
+        }
+
+        return update.Set(r => r.NotifiedContact, "").Set(r => r.ParkedNotifiedAt, 0).Set(r => r.FilterNotifiedAt, 0)
+            .Set(r => r.NotifiedExpiry, 0).Set(r => r.VerificationSentTo, "").Set(r => r.VerificationSentAt, 0)
+            .Set(r => r.VerificationCount, 0);
+    }
+
+    /// <summary>Stores and remembers a change. Its time follows the stored time, even if another node's clock is ahead.</summary>
+    private async Task<bool> ChangeStatusAsync(
+        StatusChange change, Expression<Func<ContactRecord, bool>> condition, CancellationToken cancellationToken)
+    {
+        var round = changes?.Round;
+        var isChanged = false;
+        await WriteAsync(
+            async connection =>
+            {
+                var row = await LockAsync(connection, change.Id, cancellationToken);
+                var storedAt = await row.Select(r => r.StatusAt).FirstAsync(cancellationToken) ?? 0;
+                change = change with { At = Math.Max((clock ?? TimeProvider.System).GetUtcNow().UtcTicks, storedAt + 1) };
+                isChanged = await SetStatus(row.Where(condition), change).UpdateAsync(cancellationToken) > 0;
+            },
+            cancellationToken);
+        if (isChanged)
+        {
+            changes?.Add(this, change, writtenIn: round);
+        }
+
+        return isChanged;
+    }
+
+    private Task<bool> RestoreAsync(StatusChange change, CancellationToken cancellationToken) => TryUpdateAsync(
+        change.Id, row => SetStatus(row.Where(r => r.StatusAt == null || r.StatusAt < change.At), change), cancellationToken);
 
     /// <summary>Replaces the hash in a row's status, unless that status has changed since the row was read.</summary>
     private async Task TryRehashAsync(ContactRecord read, string contact, CancellationToken cancellationToken)
@@ -188,15 +242,23 @@ public sealed class ContactTable(Database database)
         await WriteAsync(
             async connection =>
             {
-                var table = connection.GetTable<ContactRecord>();
-                await table.InsertOrUpdateAsync(
-                    () => new ContactRecord { Id = subscriptionId },
-                    row => new ContactRecord { VerificationCount = row.VerificationCount },
-                    cancellationToken);
-                updated = await update(table.Where(r => r.Id == subscriptionId)).UpdateAsync(cancellationToken);
+                var row = await LockAsync(connection, subscriptionId, cancellationToken);
+                updated = await update(row).UpdateAsync(cancellationToken);
             },
             cancellationToken);
         return updated > 0;
+    }
+
+    /// <summary>Creates or locks the subscription's row, and returns a query for it.</summary>
+    private static async Task<IQueryable<ContactRecord>> LockAsync(
+        DataConnection connection, string subscriptionId, CancellationToken cancellationToken)
+    {
+        var table = connection.GetTable<ContactRecord>();
+        await table.InsertOrUpdateAsync(
+            () => new ContactRecord { Id = subscriptionId },
+            row => new ContactRecord { VerificationCount = row.VerificationCount },
+            cancellationToken);
+        return table.Where(r => r.Id == subscriptionId);
     }
 
     // compat: 0.5 created the table without the columns for rate-limiting verification emails.
@@ -209,6 +271,8 @@ public sealed class ContactTable(Database database)
         // compat: 0.8
         await TableDefinition.AddColumnAsync(connection, Name, "filter_told_at", "bigint NULL", cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "certificate_told_for", "bigint NULL", cancellationToken);
+        // compat: 0.20
+        await TableDefinition.AddColumnAsync(connection, Name, "status_at", "bigint NULL", cancellationToken);
     }
 
     private async Task<ContactRecord?> ReadAsync(string id, CancellationToken cancellationToken)
@@ -223,6 +287,11 @@ public sealed class ContactTable(Database database)
     {
         await database.EnsureAsync(Definition, cancellationToken);
         await database.WriteAsync(write, cancellationToken);
+    }
+
+    private sealed record StatusChange(string Id, string Confirmed, string Declined, long At = 0)
+    {
+        public bool IsRemoval => Confirmed.Length == 0 && Declined.Length == 0;
     }
 }
 
@@ -251,6 +320,10 @@ internal sealed class ContactRecord
 
     [Column("declined"), NotNull]
     public string Declined { get; set; } = "";
+
+    /// <summary>When the status last changed, in UTC ticks. A repeated change applies only if it is later.</summary>
+    [Column("status_at")]
+    public long? StatusAt { get; set; }
 
     [Column("told"), NotNull]
     public string NotifiedContact { get; set; } = "";

@@ -38,7 +38,7 @@ internal sealed class RemovalOperation(
             discarded = removed.Value.Discarded;
             try
             {
-                await contacts.DeleteAsync(target.Id, CancellationToken.None);
+                await contacts.ClearAsync(target.Id, CancellationToken.None);
             }
             catch (Exception e) when (Database.IsFault(e))
             {

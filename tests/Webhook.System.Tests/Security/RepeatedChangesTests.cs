@@ -6,7 +6,10 @@ using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
 
@@ -105,6 +108,68 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
         Assert.Equal(audit, $"{await _node.GetAsync("/v1/audit")}");
         Assert.True(await Get<SignOuts>().ContainsCustomerAsync(Session.GetId(session)!, default));
     }
+
+    [Fact]
+    public async Task An_opt_out_is_repeated_and_undoes_neither_a_corrected_address_nor_a_removal()
+    {
+        await SetContactAsync("stranger@example.com");
+        await DisconnectStandbyAsync();
+        var emailed = await Get<LinkIssuer>().IssueToContactAsync(await GetViewAsync(), TimeSpan.FromHours(1));
+        Assert.Equal(HttpStatusCode.OK, await PostTokenAsync("/link/decline", emailed.Value!.Link.Split('#')[1]));
+
+        await FailOverAsync();
+        Assert.Equal("declined", await GetContactStatusAsync());
+
+        // These changes go through another node, whose clock is behind.
+        var elsewhere = new ContactTable(Get<Database>(), new LaterClock(TimeSpan.FromMinutes(-5)));
+        await SetContactAsync("owner@example.com");
+        var owner = CustomerLinks.HashContact(await GetViewAsync())!;
+        await elsewhere.SaveStatusAsync(Id, owner, isVerified: true, force: false, default);
+        await RepeatAsync();
+        Assert.Equal("verified", await GetContactStatusAsync());
+
+        await elsewhere.ClearAsync(Id, default);
+        await RepeatAsync();
+        Assert.Equal(0, await CountContactHashesAsync());
+    }
+
+    [Fact]
+    public async Task A_removed_customer_stays_removed()
+    {
+        await SetContactAsync("former@example.com");
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/contact/verify", """{"email":"former@example.com"}""");
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        await SendAsync("queued");
+        await DisconnectStandbyAsync();
+        await _node.OkAsync(HttpMethod.Delete, Path);
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/remove");
+
+        await FailOverAsync();
+
+        Assert.Equal(0, await CountContactHashesAsync());
+        Assert.NotEqual(0, await Get<LinkRevocations>().ReadAsync(Id));
+        Assert.Null((await GetViewAsync()).ContactEmail);
+    }
+
+    private Task<JsonElement> SetContactAsync(string email) =>
+        _node.OkAsync(HttpMethod.Put, Path, JsonSerializer.Serialize(new { contact_email = email }));
+
+    private async Task<string?> GetContactStatusAsync() =>
+        (await _node.GetAsync($"{Path}/contact")).GetProperty("status").GetString();
+
+    private async Task<SubscriptionView> GetViewAsync()
+    {
+        SubscriptionView? view = null;
+        await Eventually.TrueAsync(
+            async () => (view = (await Get<SubscriptionClient>().AskAsync(new GetSubscription(Id), default)).Value) is not null,
+            "the subscription replies");
+        return view!;
+    }
+
+    private Task<long> CountContactHashesAsync() => CountAsync("webhook_contacts WHERE confirmed || declined <> ''");
+
+    private Task<long> CountAsync(string rows) =>
+        Get<Database>().ReadAsync(connection => connection.ExecuteAsync<long>($"SELECT count(*) FROM {rows}"));
 
     private T Get<T>()
         where T : notnull => _node.Services.GetRequiredService<T>();

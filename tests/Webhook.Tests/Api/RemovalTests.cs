@@ -93,5 +93,9 @@ public sealed class RemovalTests(SharedNode shared) : IClassFixture<SharedNode>
         CommandRunner.RunAsync("subscription", "remove", _id, "--url", $"{_node.Http.BaseAddress}");
 
     private Task<long> CountContactsAsync() => _node.Services.GetRequiredService<Database>().ReadAsync(
-        connection => connection.ExecuteAsync<long>($"SELECT COUNT(*) FROM webhook_contacts WHERE id = '{_id}'"));
+        connection => connection.ExecuteAsync<long>(
+            $"""
+            SELECT COUNT(*) FROM webhook_contacts
+            WHERE id = '{_id}' AND confirmed || declined || told || verification_sent_to <> ''
+            """));
 }

@@ -14,6 +14,9 @@ internal sealed record AuditChange(
     /// <summary>The key name that marks a recovery's own entries.</summary>
     public const string RecoveryName = "database-recover";
 
+    /// <summary>An opt-out's detail is the hash of the email address.</summary>
+    private const int HashLength = 32;
+
     public bool IsByRecovery => By == RecoveryName;
 
     public bool StartsOrEnds => Change is Create or Cancel or Remove or RemoveCustomer;
@@ -45,6 +48,7 @@ internal sealed record AuditChange(
         .. page.GetProperty("changes").EnumerateArray().Select(entry =>
             entry.Deserialize<AuditChange>(ImportCommand.Json) is { Change: not null, At.Ticks: > 0 } change
             && (change.Subscription is null || Ids.CheckAnySubscriptionId(change.Subscription) is null)
+            && (change.Change != OptOut || change.Detail is { Length: HashLength })
                 ? change
                 : throw new JsonException()),
     ];

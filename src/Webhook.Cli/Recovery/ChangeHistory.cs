@@ -94,6 +94,11 @@ internal sealed class ChangeHistory
     public List<AuditChange> FindLost(string id) =>
         [.. _lost[id].Where(lost => !_stored[id].Any(stored => !stored.IsByRecovery && stored.Replaces(lost)))];
 
+    /// <summary>Whether the address of a lost opt-out was verified afterwards, before anyone changed it.</summary>
+    public bool IsOverridden(AuditChange optOut) => _lost[optOut.Subscription].SkipWhile(change => change != optOut)
+        .TakeWhile(change => !change.Fields.Contains("contact_email"))
+        .Any(change => change.Change == AuditNames.VerifyContact);
+
     /// <summary>Whether the operator made the change during the recovery, to settings that may lack the export's.</summary>
     public bool IsCorrectionBeforeImport(AuditChange change) =>
         change.At > RecoveryStartedAt && (_importedAt is null || change.At < _importedAt);

@@ -21,6 +21,9 @@ internal interface IRecoveryNode : IAsyncDisposable
     /// <inheritdoc cref="RejectionEraser"/>
     Task<IReadOnlyList<int>> EraseRejectionsAsync(IEnumerable<LearnerKey> learners);
 
+    /// <inheritdoc cref="OptOutRestorer"/>
+    Task RestoreOptOutAsync(AuditChange optOut);
+
     /// <summary>Records the export's time in the audit log, so that a later run can recognize an older export.</summary>
     void AuditImport(DateTimeOffset exportedAt);
 
@@ -28,6 +31,9 @@ internal interface IRecoveryNode : IAsyncDisposable
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     Task MarkRecoveredAsync();
 }
+
+/// <summary>Repeats an opt-out from emails, unless the contact's status has changed since.</summary>
+internal delegate Task OptOutRestorer(AuditChange optOut);
 
 /// <summary>A recovery cannot continue. The message says why, and what to do.</summary>
 internal sealed class RecoveryException(string message) : Exception(message);

@@ -19,7 +19,7 @@ internal static class RecoverCommand
         };
         var auditLog = new Option<string?>("--audit")
         {
-            Description = "File from audit list --all --output json, to repeat link revocations and discards",
+            Description = "File from audit list --all --output json, to repeat revocations, discards, opt-outs and removals",
         };
         var learners = new Option<string?>("--erase")
         {
@@ -118,7 +118,9 @@ internal static class RecoverCommand
             var learners = (input.Learners ?? []).Select(learner => learner.Key);
             var (changeTimes, candidates) = await Task.Run(() => VerifyAsync(node.Verifier, shared, learners, hasLostKeys));
             var erasure = new RecoveryErasure(api, throttle, candidates, node.EraseRejectionsAsync);
-            return await new Recoverer(api, throttle, input, node.ReadSecret, changeTimes, node.AuditImport, erasure).RunAsync();
+            var recoverer = new Recoverer(
+                api, throttle, input, node.ReadSecret, changeTimes, node.AuditImport, erasure, node.RestoreOptOutAsync);
+            return await recoverer.RunAsync();
         }
     }
 

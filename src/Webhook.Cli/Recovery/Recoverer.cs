@@ -10,7 +10,8 @@ namespace Webhook.Cli.Recovery;
 /// <summary>Repeats the changes since a backup through a node's API. Every step is safe to repeat.</summary>
 internal sealed class Recoverer(
     ApiConnection api, RequestThrottle throttle, RecoveryInput input, SecretReader readSecret,
-    Dictionary<string, DateTimeOffset?> changeTimes, Action<DateTimeOffset> auditImport, RecoveryErasure erasure)
+    Dictionary<string, DateTimeOffset?> changeTimes, Action<DateTimeOffset> auditImport, RecoveryErasure erasure,
+    OptOutRestorer restoreOptOut)
 {
     private const int MaxEventsPerRequest = 1_000;
 
@@ -113,7 +114,16 @@ internal sealed class Recoverer(
         // A customer who has returned since then may have been imported with new settings.
         if (change.Change == AuditNames.RemoveCustomer && change == _report.History.FindLost(id).FindLast(c => c.StartsOrEnds))
         {
-            await TrySendAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/remove"));
+            // The backup, and the export, may predate the cancellation too.
+            await TrySendAsync(() => api.DeleteAsync(ApiPath.ForSubscription(id)));
+            var removed = await TrySendAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/remove"));
+            _report.Removals += removed is null ? 0 : 1;
+        }
+
+        if (change.Change == AuditNames.OptOut && !_report.History.IsOverridden(change))
+        {
+            await restoreOptOut(change);
+            _report.OptOuts++;
         }
 
         if (change.Discarded is null)

@@ -17,6 +17,10 @@ internal sealed class RecoveryReport(RecoveryInput input)
 
     public int Revocations { get; set; }
 
+    public int OptOuts { get; set; }
+
+    public int Removals { get; set; }
+
     /// <summary>The ids whose links the recovery revoked. That also ends the link that replaced a revoked one.</summary>
     public SortedSet<string> Unlinked { get; } = new(StringComparer.Ordinal);
 
@@ -157,11 +161,13 @@ internal sealed class RecoveryReport(RecoveryInput input)
     {
         if (input.AuditLog is null)
         {
-            return "Not repeated: without --audit, revoked links work again, and discarded events will be delivered. See "
-                + "\"Repeat missing changes\" in docs/recovery.md.";
+            return "Not repeated: without --audit, revoked links work again, discarded events will be delivered, removed "
+                + "customers are back, and so are emails to recipients who opted out. See \"Repeat missing changes\" in "
+                + "docs/recovery.md.";
         }
 
-        var done = $"Repeated {Count(Revocations, "link revocation")}, and discarded {Count(Dropped, "event")} again.";
+        var done = $"Repeated {Count(Revocations, "link revocation")}, {Count(OptOuts, "opt-out")} and "
+            + $"{Count(Removals, "removal")}, and discarded {Count(Dropped, "event")} again.";
         // After a week without changes, even a complete log has no entry in common with the backup.
         return History.IsComplete
             ? done

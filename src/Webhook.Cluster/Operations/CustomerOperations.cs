@@ -1,13 +1,15 @@
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Operations;
 
 /// <summary>Operations on a customer's access: portal links, invitations and the contact address.</summary>
 internal sealed class CustomerOperations(
-    OperationRunner runner, SubscriptionClient client, LinkIssuer links, ContactVerification verification, ContactTable contacts)
+    OperationRunner runner, SubscriptionClient client, LinkIssuer links, ContactVerification verification, ContactTable contacts,
+    AuditWriter audit)
 {
     /// <summary>Creates a portal link. <paramref name="origin"/> is its base URL, unless a public URL is configured.</summary>
     public Task<Result<IssuedLink>> CreateLinkAsync(
@@ -42,6 +44,31 @@ internal sealed class CustomerOperations(
                 view.Id, CustomerLinks.HashContact(view)!, isVerified: true, force: true, cancellation);
             return view;
         });
+
+    /// <summary>
+    /// Stops emails to the address in <paramref name="view"/>, whose owner has opened an emailed link. Returns false if the
+    /// address is verified.
+    /// </summary>
+    public async Task<bool> OptOutAsync(SubscriptionView view)
+    {
+        var isNew = await contacts.GetStatusAsync(view, default) != ContactStatus.Declined;
+        bool? isSaved = null;
+        try
+        {
+            isSaved = await contacts.SaveStatusAsync(
+                view.Id, CustomerLinks.HashContact(view)!, isVerified: false, force: false, default);
+            return isSaved.Value;
+        }
+        finally
+        {
+            if (isNew && isSaved != false)
+            {
+                // The first generation's hash applies to all later ones, so it also fits a backup from before a reactivation.
+                var hash = CustomerLinks.HashContact(view with { Generation = 1 });
+                audit.Add(AuditEntry.PortalLink, AuditNames.OptOut, view.Id, hash, isConfirmed: isSaved == true);
+            }
+        }
+    }
 
     private static async Task<string> NameOfAsync(Caller caller) => (await caller.GetUserAsync()).Identity?.Name ?? "";
 

@@ -92,7 +92,8 @@ internal static class CustomerLinkEndpoints
     }
 
     private static async Task<IResult> DeclineAsync(
-        HttpContext context, [AsParameters] LinkReader reader, ILoggerFactory logs, [FromForm] string? token)
+        HttpContext context, [AsParameters] LinkReader reader, ILoggerFactory logs, CustomerOperations customers,
+        [FromForm] string? token)
     {
         var (opened, error) = await reader.ReadAsync(token, context.RequestAborted);
         if (opened is null)
@@ -100,9 +101,7 @@ internal static class CustomerLinkEndpoints
             return error!;
         }
 
-        if (opened.GrantsAccess
-            || !await reader.Contacts.SaveStatusAsync(
-                opened.View.Id, opened.Link.Contact!, isVerified: false, force: false, context.RequestAborted))
+        if (opened.GrantsAccess || !await customers.OptOutAsync(opened.View))
         {
             return Page(StatusCodes.Status409Conflict, "This address is verified. To stop emails, remove it in the webhook's "
                 + "settings.");

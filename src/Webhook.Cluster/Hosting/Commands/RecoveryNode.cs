@@ -7,6 +7,7 @@ using Webhook.Cli.Recovery;
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
+using Webhook.Cluster.Mail;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
@@ -88,6 +89,17 @@ internal sealed class RecoveryNode : IRecoveryNode
             AuditChange.RecoveryName, AuditNames.EraseLearner, target: null,
             $"learners: {counts.Count}, rejected events: {counts.Sum()}", isConfirmed: true);
         return counts;
+    }
+
+    public async Task RestoreOptOutAsync(AuditChange optOut)
+    {
+        var services = _node!.Services;
+        var contacts = services.GetRequiredService<ContactTable>();
+        if (await contacts.RestoreOptOutAsync(optOut.Subscription!, optOut.Detail!, optOut.At, CancellationToken.None))
+        {
+            services.GetRequiredService<AuditWriter>().Add(
+                AuditChange.RecoveryName, AuditNames.OptOut, optOut.Subscription, optOut.Detail, isConfirmed: true);
+        }
     }
 
     public void AuditImport(DateTimeOffset exportedAt) => _node!.Services.GetRequiredService<AuditWriter>()

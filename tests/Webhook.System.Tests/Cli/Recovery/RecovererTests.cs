@@ -131,7 +131,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             .ToLookup(candidate => candidate.Learner, candidate => candidate.Id);
         var rejections = node.Services.GetRequiredService<RejectionTable>();
         var erasure = new RecoveryErasure(api, throttle, candidates, keys => rejections.EraseEverywhereAsync(keys, default));
-        var report = await new Recoverer(api, throttle, input, vault.TryImport, [], _ => { }, erasure).RunAsync();
+        var report = await new Recoverer(api, throttle, input, vault.TryImport, [], _ => { }, erasure, _ => Task.CompletedTask)
+            .RunAsync();
         report.Print();
         return (report, console.Output);
     }

@@ -28,7 +28,8 @@ public sealed class RestoreTests
         var noCandidates = Array.Empty<LearnerKey>().ToLookup(learner => learner, _ => "");
         var erasure = new RecoveryErasure(api, throttle, noCandidates, _ => throw new InvalidOperationException("No learners."));
 
-        var report = await new Recoverer(api, throttle, input, vault.TryImport, [], _ => { }, erasure).RunAsync();
+        var report = await new Recoverer(api, throttle, input, vault.TryImport, [], _ => { }, erasure, _ => Task.CompletedTask)
+            .RunAsync();
 
         var moved = await node.GetAsync("/v1/subscriptions/moved");
         Assert.Equal(["moved"], report.Paused);

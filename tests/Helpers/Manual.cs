@@ -31,9 +31,10 @@ internal sealed partial record Page(string Name, string Text)
     public IEnumerable<(string Project, string Arguments)> Commands => CodeIn("sh").SelectMany(block => Command().Matches(block)).Select(line =>
         (line.Groups["project"] is { Success: true } project ? project.Value : "src/Webhook.Cluster", line.Groups["arguments"].Value.Trim()));
 
-    /// <summary>The headings' ids, as GitHub generates them.</summary>
+    /// <summary>The headings' ids, as GitHub generates them, and the ids that keep former headings' links working.</summary>
     public IEnumerable<string> Anchors => Heading().Matches(Prose)
-        .Select(heading => NonAnchorCharacter().Replace(heading.Groups[1].Value.ToLowerInvariant(), "").Replace(' ', '-'));
+        .Select(heading => NonAnchorCharacter().Replace(heading.Groups[1].Value.ToLowerInvariant(), "").Replace(' ', '-'))
+        .Concat(FormerId().Matches(Prose).Select(anchor => anchor.Groups[1].Value));
 
     private string Prose => Block().Replace(Text, "");
 
@@ -52,6 +53,9 @@ internal sealed partial record Page(string Name, string Text)
 
     [GeneratedRegex("^#+ (.+)$", RegexOptions.Multiline)]
     private static partial Regex Heading();
+
+    [GeneratedRegex("<a id=\"([^\"]+)\"></a>")]
+    private static partial Regex FormerId();
 
     [GeneratedRegex(@"[^\w\- ]")]
     private static partial Regex NonAnchorCharacter();

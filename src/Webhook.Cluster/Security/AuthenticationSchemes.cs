@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
-using Webhook.Cluster.Api;
 
 namespace Webhook.Cluster.Security;
 
@@ -22,7 +21,7 @@ internal static class AuthenticationSchemes
             .AddScheme<AuthenticationSchemeOptions, ApiKeyHandler>(ApiKeyHandler.SchemeName, configureOptions: null)
             .AddCookie(Session.SchemeName);
         services.AddOptions<CookieAuthenticationOptions>(Session.SchemeName)
-            .Configure<ApiKeyRing, SessionValidator, IDataProtectionProvider, HttpOptions>(SessionCookie.Configure);
+            .Configure<ApiKeyRing, SessionValidator, IDataProtectionProvider, SecureCookies>(SessionCookie.Configure);
     }
 }
 

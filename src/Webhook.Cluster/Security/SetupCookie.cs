@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.DataProtection;
-using Webhook.Cluster.Api;
 using Webhook.Delivery;
 
 namespace Webhook.Cluster.Security;
@@ -11,7 +10,7 @@ namespace Webhook.Cluster.Security;
 /// Keeps the signing secret of an invitation in an encrypted cookie, from before its form is submitted. If the subscription then
 /// has that secret, this browser created it, and may get the result again after a lost response or a reload.
 /// </summary>
-internal sealed class SetupCookie(IDataProtectionProvider keys, HttpOptions http, TimeProvider clock)
+internal sealed class SetupCookie(IDataProtectionProvider keys, SecureCookies secure, TimeProvider clock)
 {
     private const string Name = "webhook-setup";
 
@@ -64,7 +63,7 @@ internal sealed class SetupCookie(IDataProtectionProvider keys, HttpOptions http
         Path = context.Request.PathBase.ToUriComponent() + CustomerLinks.InvitationPage,
         HttpOnly = true,
         SameSite = SameSiteMode.Strict,
-        Secure = context.Request.IsHttps || SessionCookie.IsForHttpsHost(context.Request, http.PublicUrl),
+        Secure = secure.ApplyTo(context.Request),
     };
 }
 

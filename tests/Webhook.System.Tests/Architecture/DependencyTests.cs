@@ -6,6 +6,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Architecture;
 
+[Trait("Category", "Gate")]
 public sealed class DependencyTests
 {
     private const string Product = "Webhook.Cluster.";

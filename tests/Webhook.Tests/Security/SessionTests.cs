@@ -6,7 +6,6 @@ using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Webhook.Cluster.Api;
 using Webhook.Cluster.Security;
 using Webhook.Domain.Commands;
 
@@ -105,7 +104,7 @@ public sealed class SessionTests : IDisposable
     public void The_cookie_of_a_sign_in_and_ten_links_is_short_enough_for_nginx()
     {
         var cookie = new CookieAuthenticationOptions();
-        SessionCookie.Configure(cookie, Keys, _sessions, new EphemeralDataProtectionProvider(), new HttpOptions());
+        SessionCookie.Configure(cookie, Keys, _sessions, new EphemeralDataProtectionProvider(), new SecureCookies(null));
         var user = new ClaimsPrincipal(
             [Operator(), .. Enumerable.Range(0, 10).Select(_ => Customer(RandomNumberGenerator.GetString("abcdefghijklmnopqrstuvwxyz0123456789", 128)))]);
         var text = cookie.TicketDataFormat.Protect(new AuthenticationTicket(user, Session.SchemeName));
@@ -118,7 +117,7 @@ public sealed class SessionTests : IDisposable
     {
         var protection = new EphemeralDataProtectionProvider();
         var ours = new CookieAuthenticationOptions();
-        SessionCookie.Configure(ours, Keys, _sessions, protection, new HttpOptions());
+        SessionCookie.Configure(ours, Keys, _sessions, protection, new SecureCookies(null));
         var frameworks = new CookieAuthenticationOptions();
         new PostConfigureCookieAuthenticationOptions(protection).PostConfigure("Session", frameworks);
         var ticket = new AuthenticationTicket(new ClaimsPrincipal(Operator()), Session.SchemeName);
@@ -226,7 +225,7 @@ public sealed class SessionTests : IDisposable
         var demoted = new ApiKeyRing([new() { Name = "ops", Key = "operator-key-of-this-test", Role = ApiRole.Support }]);
         var cookie = new CookieAuthenticationOptions();
         var sessions = CreateValidator(demoted, _signOuts);
-        SessionCookie.Configure(cookie, demoted, sessions, new EphemeralDataProtectionProvider(), new HttpOptions());
+        SessionCookie.Configure(cookie, demoted, sessions, new EphemeralDataProtectionProvider(), new SecureCookies(null));
         var context = new CookieValidatePrincipalContext(
             new DefaultHttpContext(), new AuthenticationScheme(Session.SchemeName, null, typeof(CookieAuthenticationHandler)),
             cookie, new AuthenticationTicket(new ClaimsPrincipal(Operator()), Session.SchemeName));

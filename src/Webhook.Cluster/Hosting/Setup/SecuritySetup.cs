@@ -28,7 +28,7 @@ internal static class SecuritySetup
             .AddHostedService(s => s.GetRequiredService<AuditWriter>());
         services.DisableAutomaticForwarding();
         services.AddSingleton<RequestLimiter>();
-        services.AddWebhookAuthentication();
+        services.AddSingleton(new SecureCookies(options.Http.PublicUrl)).AddWebhookAuthentication();
         services.AddWebhookPolicies();
         return services.AddSingleton<IAuthorizationHandler, CustomerAccessHandler>();
     }

@@ -2,7 +2,6 @@ using System.IO.Compression;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
-using Webhook.Cluster.Api;
 
 namespace Webhook.Cluster.Security;
 
@@ -16,7 +15,7 @@ internal static class SessionCookie
 
     public static void Configure(
         CookieAuthenticationOptions options, ApiKeyRing keys, SessionValidator sessions, IDataProtectionProvider protection,
-        HttpOptions http)
+        SecureCookies secure)
     {
         options.Cookie.Name = "webhook-session";
         options.TicketDataFormat = new SecureDataFormat<AuthenticationTicket>(
@@ -31,7 +30,7 @@ internal static class SessionCookie
         options.Cookie.SecurePolicy = CookieSecurePolicy.SameAsRequest;
         options.Events.OnSigningIn = context =>
         {
-            context.CookieOptions.Secure |= IsForHttpsHost(context.Request, http.PublicUrl);
+            context.CookieOptions.Secure = secure.ApplyTo(context.Request);
             return Task.CompletedTask;
         };
         options.ExpireTimeSpan = Session.Lifetime;
@@ -45,13 +44,6 @@ internal static class SessionCookie
         // Without API keys, the dashboard needs no authentication, just like the API.
         options.ForwardAuthenticate = keys.IsEmpty ? ApiKeyHandler.SchemeName : null;
     }
-
-    /// <summary>Behind a proxy that is not trusted, a request seems to use HTTP. Cookies ignore the port.</summary>
-    public static bool IsForHttpsHost(HttpRequest request, string? publicUrl) =>
-        Uri.TryCreate(publicUrl, UriKind.Absolute, out var url)
-        && url.Scheme == Uri.UriSchemeHttps
-        && Uri.TryCreate($"https://{request.Host.ToUriComponent()}", UriKind.Absolute, out var requested)
-        && string.Equals(url.IdnHost, requested.IdnHost, StringComparison.OrdinalIgnoreCase);
 
     private static Task DenyAsync(RedirectContext<CookieAuthenticationOptions> context)
     {

@@ -21,8 +21,7 @@ public sealed class RetentionPeriodTests
         Assert.Contains($"Retention, value: {installed} ", Kubernetes("webhook.yaml"), StringComparison.Ordinal);
         Assert.Contains($"Retention, value: {installed} ", Kubernetes("recover.yaml"), StringComparison.Ordinal);
         Assert.DoesNotContain("Retention", Repository.Read("docker", "compose.yaml"), StringComparison.Ordinal);
-        Assert.Matches($@"\| .*`install`.*Kubernetes.* \| {days} days \|", page);
-        Assert.Matches($@"\| .*default.*Compose.* \| {DefaultDays} days \|", page);
+        Assert.Matches($"default is {DefaultDays} days.*`install`.*Kubernetes.* {days} days", page);
         Assert.Matches($"{days} days.* GB", Repository.Read("docs", "performance.md"));
 
         static string Kubernetes(string file) => Repository.Read("docker", "kubernetes", file);
@@ -33,7 +32,6 @@ public sealed class RetentionPeriodTests
     public void No_other_page_states_the_default_as_the_period()
     {
         var pages = Manual.Pages.Where(page => Path.GetDirectoryName(page.Name) == "docs")
-            .Where(page => !page.Name.Contains("upgrading", StringComparison.Ordinal))
             .Where(page => !ReceiverGuide.Pages.Contains(Path.GetFileName(page.Name)));
         var figure = new Regex($@"\b(for|after|last|only|list) \[?{DefaultDays} days|{DefaultDays} days by default");
 

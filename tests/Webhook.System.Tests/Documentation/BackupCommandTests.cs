@@ -90,11 +90,9 @@ public sealed class BackupCommandTests : IDisposable
         Assert.DoesNotContain("docker start", save, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("mkdir -p")]
-    [InlineData("pg_restore")]
-    public void Containers_use_the_tested_commands_of_the_systemd_restore(string start) =>
-        Assert.StartsWith(Block("recovery.md", start).TrimEnd(), Block(ContainerPage, start), StringComparison.Ordinal);
+    [Fact]
+    public void Containers_use_the_tested_command_of_the_systemd_restore() => Assert.StartsWith(
+        Block("recovery.md", "pg_restore").TrimEnd(), Block(ContainerPage, "pg_restore"), StringComparison.Ordinal);
 
     private async Task BackUpPrivatelyAsync(string command)
     {

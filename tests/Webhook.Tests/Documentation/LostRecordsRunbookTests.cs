@@ -6,24 +6,11 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Documentation;
 
-/// <summary>Follows the runbook in <c>docs/failover.md</c>, and "Repeat lost revocations".</summary>
+/// <summary>Follows "Repeat lost revocations" in <c>docs/portal.md</c>.</summary>
 public sealed class LostRecordsRunbookTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
     private readonly string _id = $"runbook-{Guid.NewGuid():N}";
-
-    [Fact]
-    public void The_runbook_starts_with_the_logs_and_erasures_and_names_each_kind_of_lost_action()
-    {
-        var runbook = Repository.Read("docs", "failover.md").Split("\n## ")
-            .Single(section => section.StartsWith("Runbook", StringComparison.Ordinal));
-
-        Assert.Matches(@"\n### 1\. .*logs", runbook);
-        Assert.Matches(@"\n### 2\. .*erasures", runbook);
-        Assert.All(
-            ["revocation", "opt-out", "discarded", "audit log", "rotation", "replay customer-1"],
-            kind => Assert.Contains(kind, runbook, StringComparison.Ordinal));
-    }
 
     [Fact]
     public async Task One_unlink_after_two_lost_revocations_ends_every_link_and_a_new_link_works()

@@ -47,24 +47,6 @@ jobs:
           sudo rm -rf /var/lib/mysql
       - run: .ci/run --system
 
-  upgrades:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v7
-        with:
-          persist-credentials: false
-          fetch-depth: 0
-      - uses: actions/setup-dotnet@v6
-        with:
-          global-json-file: global.json
-      - name: Install the system tests' programs, with MariaDB in place of the runner's MySQL
-        run: |
-          sudo DEBIAN_FRONTEND=noninteractive apt-get purge --yes 'mysql-server*' 'mysql-client*'
-          sudo rm -rf /var/lib/mysql
-          sudo bash tests/Webhook.System.Tests/install
-      - run: .ci/upgrades
-
   # These jobs are informative: a failed step is only a warning, so the commit stays green.
   platforms:
     strategy:
@@ -123,7 +105,7 @@ jobs:
 
   release:
     if: github.ref_type == 'tag'
-    needs: [quick, system, upgrades]
+    needs: [quick, system]
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

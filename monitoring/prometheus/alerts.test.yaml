@@ -316,9 +316,9 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'webhook_outbox_oldest_age_seconds{database="db/stuck",instance="a"}', values: '0+60x20' }
-      - { series: 'webhook_outbox_oldest_age_seconds{database="db/stuck",instance="b"}', values: '0+60x20' }
-      - { series: 'webhook_outbox_oldest_age_seconds{database="db/busy",instance="a"}', values: '5x20' }
+      - { series: 'webhook_outbox_stalled_age_seconds{database="db/stuck",instance="a"}', values: '0+60x20' }
+      - { series: 'webhook_outbox_stalled_age_seconds{database="db/stuck",instance="b"}', values: '0+60x20' }
+      - { series: 'webhook_outbox_stalled_age_seconds{database="db/busy",instance="a"}', values: '5x20' }
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/abandoned",instance="a"}', values: '9000000+60x20' }
       - { series: 'webhook_outbox_stalled_age_seconds{database="db/abandoned",instance="a"}', values: '0x13 90000x1 0x4' }
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/both",instance="a"}', values: '9000000+60x20' }

@@ -9,7 +9,7 @@ public static class Ids
     /// </summary>
     public const string Operations = "_operations";
 
-    /// <summary>The name of an actor in each of Akka's shards. As a subscription id, it stops a shard on older nodes.</summary>
+    /// <summary>The name of an actor in each of Akka's shards. A subscription cannot have the same name.</summary>
     internal const string ShardStore = "RememberEntitiesStore";
 
     /// <summary>Validates a customer's subscription id. Returns an error message, or null if the id is valid.</summary>

@@ -27,7 +27,7 @@ public sealed class LessonOutboxOptions
 
     /// <summary>
     /// Whether the outbox finds out by itself which kept events the cluster's database has lost, and resends them. The default is
-    /// true. It needs a <see cref="KeepAccepted"/> above zero, and version 0.7.0 or later on every node.
+    /// true. It needs a <see cref="KeepAccepted"/> above zero.
     /// </summary>
     public bool AutoResend { get; set; } = true;
 }

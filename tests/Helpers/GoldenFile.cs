@@ -15,9 +15,11 @@ internal static class GoldenFile
     /// </summary>
     public static void Check(RecordTable table, string folder, object value, string? variant = null)
     {
-        var manifest = table.ManifestOf(value);
-        var path = PathOf(folder, manifest, variant);
+        var format = table.FormatOf(value);
         var written = table.Write(value);
+        // A file keeps the manifest that its release wrote, which may have become an alias since.
+        var manifest = format.Aliases.FirstOrDefault(alias => Contains(PathOf(folder, alias, variant), written)) ?? format.Manifest;
+        var path = PathOf(folder, manifest, variant);
         if (Environment.GetEnvironmentVariable("WRITE_GOLDEN") == "1" && !File.Exists(path))
         {
             Directory.CreateDirectory(FolderOf(folder));
@@ -39,6 +41,8 @@ internal static class GoldenFile
             .Select(f => Path.GetFileNameWithoutExtension(f)!.Split('-')[0])
             .Distinct()
             .Order(StringComparer.Ordinal);
+
+    private static bool Contains(string path, byte[] bytes) => File.Exists(path) && File.ReadAllBytes(path).SequenceEqual(bytes);
 
     private static string PathOf(string folder, string manifest, string? variant) =>
         Path.Combine(FolderOf(folder), variant is null ? $"{manifest}.golden" : $"{manifest}-{variant}.golden");

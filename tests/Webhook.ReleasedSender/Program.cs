@@ -1,13 +1,11 @@
 using Webhook.Messages;
 using Webhook.Tests;
 
-#if OUTBOX
 if (args is ["--outbox", var file, .. var contactPoints])
 {
     await Webhook.ReleasedSender.OutboxProgram.RunAsync(file, contactPoints);
     return;
 }
-#endif
 
 // Hands over an event for each line "subscription event" of its input, and says of each "subscription event receipt".
 await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = args, LongestWait = TimeSpan.FromSeconds(2) });

@@ -9,6 +9,11 @@ namespace Webhook.Cli.History;
 /// <summary><c>event import SUBSCRIPTION FILE</c>: loads a customer's past results.</summary>
 internal static class EventImportCommand
 {
+    private static readonly Argument<string> EventsFile = new("file")
+    {
+        Description = "JSON Lines file, with event_id and payload on each line",
+    };
+
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Validate the file, and send nothing" };
 
     private static readonly Option<long?> FromLine = new Option<long?>("--from-line")
@@ -23,13 +28,14 @@ internal static class EventImportCommand
 
     public static Command Create()
     {
-        var file = Operands("file", "JSON Lines file, with event_id and payload on each line");
         var command = new Command("import", "Load past results from a file, at the endpoint's pace")
         {
+            Subscription,
+            EventsFile,
             DryRun,
             FromLine,
             RejectedFile,
-        }.WithSubscription(file);
+        };
         command.SetAction((parsed, interrupted) => ApiConnection.RunAsync(
             parsed,
             async api => JsonSerializer.SerializeToElement(await RunAsync(parsed, api, interrupted), ImportCommand.Json),
@@ -40,7 +46,7 @@ internal static class EventImportCommand
 
     private static async Task<Report> RunAsync(ParseResult parsed, ApiConnection api, CancellationToken interrupted)
     {
-        var (subscription, path) = (SubscriptionOf(parsed), OperandsOf(parsed)[0]);
+        var (subscription, path) = (parsed.GetRequiredValue(Subscription), parsed.GetRequiredValue(EventsFile));
         if (Ids.CheckSubscriptionId(subscription) is { } invalid)
         {
             throw new ApiException($"subscription: {invalid}");
@@ -128,7 +134,7 @@ internal static class EventImportCommand
         if (error is null && progress is { Accepted: 0, Duplicates: 0, Rejected: 0 })
         {
             var range = parsed.GetValue(FromLine) is { } line ? $" from line {line} on" : "";
-            throw new ApiException($"{OperandsOf(parsed)[0]} has no events{range}.");
+            throw new ApiException($"{parsed.GetRequiredValue(EventsFile)} has no events{range}.");
         }
 
         return new Report(parsed.GetValue(DryRun), progress.Accepted, progress.Duplicates, progress.Rejected, summary, error);
@@ -136,7 +142,8 @@ internal static class EventImportCommand
 
     private static string CommandFrom(long line, ParseResult parsed, string? rejectedFile)
     {
-        var command = $"webhook event import {SubscriptionOf(parsed)} {Quote(OperandsOf(parsed)[0])} --from-line {line}";
+        var file = Quote(parsed.GetRequiredValue(EventsFile));
+        var command = $"webhook event import {parsed.GetRequiredValue(Subscription)} {file} --from-line {line}";
         if (rejectedFile is not null)
         {
             command += $" --rejected {Quote(rejectedFile)}";

@@ -30,7 +30,7 @@ internal static class JsonText
 
     /// <summary>
     /// Formats a field for a table. On a terminal, timestamps are only relative, to save space. The cell is empty if the field is
-    /// omitted, as by an older node.
+    /// omitted.
     /// </summary>
     public static string Cell(JsonElement row, string name)
     {

@@ -141,7 +141,7 @@ internal static class LearnerEndpoints
     /// <param name="Until">Only events before this time.</param>
     /// <param name="Limit">The maximum number of events, from 1 to 1,000; 100 by default.</param>
     /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
-    /// <param name="Subscription">Searches only this subscription. Nodes older than 0.12.0 reject this field.</param>
+    /// <param name="Subscription">Searches only this subscription.</param>
     private sealed record LearnerSearchBody(
         string? Email = null, string? Id = null, string? Since = null, string? Until = null, int? Limit = null,
         string? After = null, string? Subscription = null);
@@ -151,9 +151,7 @@ internal static class LearnerEndpoints
     /// <param name="Id">The learner's id, as in the events' <c>user.id</c>.</param>
     /// <param name="DryRun">Lists the matching events without erasing them.</param>
     /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
-    /// <param name="Subscription">
-    /// Searches and erases only in this subscription. Nodes older than 0.12.0 reject this field.
-    /// </param>
+    /// <param name="Subscription">Searches and erases only in this subscription.</param>
     private sealed record ErasureBody(
         string? Email = null, string? Id = null, bool? DryRun = null, string? After = null, string? Subscription = null);
 }

@@ -195,7 +195,7 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
         [Column("updated_at")]
         public long UpdatedAt { get; set; }
 
-        /// <summary>The <see cref="UpdatedAt"/> that was retired. An older node's write would not clear a flag.</summary>
+        /// <summary>The <see cref="UpdatedAt"/> that was retired. A later write thus ends the retirement.</summary>
         [Column("retired_for")]
         public long? RetiredFor { get; set; }
 

@@ -195,9 +195,9 @@ public static partial class Node
         {
             throw new InvalidSettingsException(
                 $"Webhook:Persistence:ConnectionString points to {now ?? $"a {options.Persistence.Provider} database"}, but "
-                    + $"version 0.3.0 resolved the same settings to {before}, which exists. Either use that file's full path, or "
-                    + "move it (to the new location or out of the way) together with the files that start with its name and "
-                    + "the keys folder.");
+                    + $"another database exists at {before}, and may have your subscriptions. To use that database, set its "
+                    + "full path. Otherwise move the file, to the new location or out of the way, together with the files "
+                    + "that start with its name and the keys folder.");
         }
 
         return (options, warnings);

@@ -36,8 +36,8 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     private const string Purpose = "Webhook.Subscriptions.CustomerLink";
 
     /// <summary>
-    /// A separate purpose for emailed links. Older nodes don't check <see cref="CustomerLink.Contact"/> and would grant full
-    /// portal access, so they must not be able to decrypt these tokens.
+    /// A separate purpose for emailed links, so that no node can mistake such a link for a portal link, which grants full
+    /// access.
     /// </summary>
     private const string ContactPurpose = "Webhook.Subscriptions.ContactLink";
 

@@ -95,7 +95,7 @@ public sealed class SubscriptionClient(
     /// </summary>
     internal async Task<CommandRejected?> ConfirmStateAsync(string id, CancellationToken cancellation)
     {
-        // Since 0.19.0, a drop replies only after a commit, even for an id that no event has.
+        // A drop replies only after a commit, even for an id that no event has.
         var reply = await AskAsync(new DropEvent(id, EventId: ""), cancellation);
         return reply.Rejection is { Reason: CommandError.NotFound } ? null : reply.Rejection;
     }

@@ -6,7 +6,7 @@ public sealed record FindAcceptedEvents(string SubscriptionId, IReadOnlyList<str
 
 public sealed record AcceptedEvents(IReadOnlyList<string> EventIds) : ISubscriptionReply
 {
-    /// <summary>When each of <see cref="EventIds"/> was last accepted; null if the reply comes from an older node.</summary>
+    /// <summary>When each of <see cref="EventIds"/> was last accepted.</summary>
     public IReadOnlyList<DateTimeOffset>? AcceptedAt { get; init; }
 
     internal static AcceptedEvents Find(SubscriptionState state, IEnumerable<string> eventIds)

@@ -44,7 +44,7 @@ public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long Afte
     /// <summary>The exclusive upper bound on the acceptance time.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>Applies the time range to the lesson's completion instead. Older nodes ignore this.</summary>
+    /// <summary>Applies the time range to the lesson's completion instead.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ByCompletion { get; init; }
 

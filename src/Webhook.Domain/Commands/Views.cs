@@ -296,7 +296,7 @@ public sealed record EventFound(
 /// <summary>The record number at which the current generation starts.</summary>
 public sealed record GenerationStart([property: JsonPropertyName("sequence")] long Record) : ISubscriptionReply
 {
-    /// <summary>The last record number; null if the reply comes from a 0.3.0 node.</summary>
+    /// <summary>The last record number.</summary>
     public long? Latest { get; init; }
 
     /// <summary>See <see cref="SubscriptionState.FollowUps"/>; null if there are none.</summary>

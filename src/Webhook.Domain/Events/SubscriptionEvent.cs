@@ -206,7 +206,6 @@ public sealed record EventsSummarized(IReadOnlyList<EventSummary> Events, DateTi
 public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset At) : SubscriptionEvent(At)
 {
     /// <summary>The erased events. Null for an erasure by version 0.7.0 or older, which applies to every use of an id.</summary>
-    /// <remarks>The manifest is unchanged, so that a rollback stays possible. Older versions ignore this field.</remarks>
     public IReadOnlyList<EventKey>? Events { get; init; }
 
     public IReadOnlyList<EventKey> GetKeys() => Events ?? [.. EventIds.Select(id => new EventKey(id, null))];

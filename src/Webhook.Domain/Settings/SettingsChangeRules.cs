@@ -78,8 +78,6 @@ internal static class SettingsChangeRules
             return new Decision([], new CommandReply.Direct(outdated));
         }
 
-        // compat: 0.7
-        // An older node forwards a request with a reserved id.
         if ((SettingsRules.CheckId(command.SubscriptionId)
             ?? SettingsRules.Check(command.Change, policy.AllowHttp, isNew: !state.IsActive)) is { } error)
         {

@@ -5,7 +5,7 @@ namespace Webhook.Messages;
 /// If you wrap it in your own <see cref="ILessonEventSender"/>, forward these methods too, or your outbox cannot detect losses.
 /// </summary>
 /// <remarks>
-/// Each call is a single attempt. Always pass a token with a timeout, because nodes before 0.7.0 never reply.
+/// Each call is a single attempt. Always pass a token with a timeout, because a request or its reply can be lost.
 /// </remarks>
 public interface ICheckpointClient
 {

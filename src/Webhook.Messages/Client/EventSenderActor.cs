@@ -76,7 +76,6 @@ internal sealed class EventSenderActor : UntypedActor
                 ReplaceSilentClient();
                 break;
             case Rejected report:
-                // Nodes before 0.6.0 ignore reports.
                 _client.Tell(new ClusterClient.Send(Gateway, report, localAffinity: true), Self);
                 break;
             case CheckpointRequest request:
@@ -141,9 +140,7 @@ internal sealed class EventSenderActor : UntypedActor
             new ClusterClient.Send(Gateway, events is [var only] ? only : new EventBatch(events), localAffinity: true),
             receiver);
 
-    /// <summary>
-    /// A retried event. Retries are never batched, so an older node that cannot read batches causes only one retry.
-    /// </summary>
+    /// <summary>A retried event. Retries are never batched, so a batch that a node cannot read costs only one retry.</summary>
     internal sealed record Retry(PendingReceipt Call) : INoSerializationVerificationNeeded;
 
     /// <summary>A checkpoint request got no reply. An idle sender has no other way to notice that its nodes are gone.</summary>

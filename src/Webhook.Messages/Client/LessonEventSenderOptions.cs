@@ -39,8 +39,7 @@ public sealed class LessonEventSenderOptions
     /// <summary>
     /// The base URL of the nodes' HTTP API, such as <c>https://webhooks.example.com</c>. If set, events are sent over HTTPS,
     /// which needs no open port, and <see cref="ContactPoints"/>, <see cref="HostName"/>, <see cref="Port"/>,
-    /// <see cref="PublicHostName"/>, <see cref="ResolveToIPv6"/> and <see cref="Tls"/> are ignored. The nodes need version 0.7.0
-    /// or later.
+    /// <see cref="PublicHostName"/>, <see cref="ResolveToIPv6"/> and <see cref="Tls"/> are ignored.
     /// </summary>
     public string? Url { get; set; }
 

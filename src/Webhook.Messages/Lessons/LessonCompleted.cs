@@ -32,8 +32,7 @@ public sealed record LessonCompleted(string SubscriptionId, string EventId, User
     }
 
     /// <summary>
-    /// The score as a fraction from 0 to 1, or null. It is not derived from <see cref="ScorePercent"/>. Nodes and outbox
-    /// instances older than 0.6.0 reject events that set it.
+    /// The score as a fraction from 0 to 1, or null. It is not derived from <see cref="ScorePercent"/>.
     /// </summary>
     [JsonConverter(typeof(ScoreConverter))]
     public decimal? Score { get; init; }
@@ -49,8 +48,7 @@ public sealed record LessonCompleted(string SubscriptionId, string EventId, User
     public DateTimeOffset? StartedAt { get; init; }
 
     /// <summary>
-    /// The id of the learning path through which the lesson was taken; null or empty if there is none. Nodes and outbox instances
-    /// older than 0.6.0 reject events that set it.
+    /// The id of the learning path through which the lesson was taken; null or empty if there is none.
     /// </summary>
     public string? ViaPathId { get; init; }
 

@@ -22,17 +22,27 @@ public abstract class RecordFormat
     /// <summary>The type that this format serializes.</summary>
     public Type Type { get; }
 
+    /// <summary>Other manifests of this format, which are read but never written.</summary>
+    internal IReadOnlyList<string> Aliases { get; private set; } = [];
+
     /// <summary>Selects the values that are written in this format; null for every value of <see cref="Type"/>.</summary>
     internal Func<object, bool>? Condition { get; private set; }
 
     /// <summary>
     /// Restricts writing in this format to values that match <paramref name="needs"/>. Use it when adding fields, so that values
-    /// without them stay readable by older versions.
+    /// without them stay readable by the previous release.
     /// </summary>
     public RecordFormat OnlyIf<T>(Func<T, bool> needs)
         where T : class
     {
         Condition = value => needs((T)value);
+        return this;
+    }
+
+    /// <summary>Also reads this format under the manifests that released versions wrote it with.</summary>
+    internal RecordFormat WithAliases(params string[] manifests)
+    {
+        Aliases = manifests;
         return this;
     }
 

@@ -14,7 +14,9 @@ public sealed class RecordTable
     /// <summary>Creates a table. If several formats apply to a value, the last one is used for writing.</summary>
     public RecordTable(params IReadOnlyList<RecordFormat> formats)
     {
-        _byManifest = formats.ToFrozenDictionary(f => f.Manifest, StringComparer.Ordinal);
+        _byManifest = formats
+            .SelectMany(format => format.Aliases.Append(format.Manifest), (format, manifest) => (manifest, format))
+            .ToFrozenDictionary(entry => entry.manifest, entry => entry.format, StringComparer.Ordinal);
         _byType = formats.GroupBy(f => f.Type).ToFrozenDictionary(g => g.Key, g => g.Reverse().ToArray());
     }
 
@@ -39,7 +41,7 @@ public sealed class RecordTable
 
     internal bool HasFormatFor(Type type) => _byType.ContainsKey(type);
 
-    private RecordFormat FormatOf(object value)
+    internal RecordFormat FormatOf(object value)
     {
         // Hot path: this runs several times per event, so it must not allocate.
         foreach (var format in _byType.GetValueOrDefault(value.GetType(), []))

@@ -76,10 +76,9 @@ internal static class MySqlTables
         }
     }
 
-    // compat: 0.4
     /// <summary>
-    /// Lock names are server-wide and limited in length, so this hashes the database name. Version 0.4 computes the same name
-    /// with the server's <c>MD5()</c> function, which MySQL 9.6 no longer has.
+    /// Lock names are server-wide and limited in length, so this hashes the database name. The hash is computed here, because
+    /// MySQL 9.6 no longer has <c>MD5()</c>.
     /// </summary>
     [SuppressMessage("Security", "CA5351", Justification = "The hash only shortens a lock name.")]
     internal static string GetLockName(string database) =>

@@ -43,7 +43,6 @@ public sealed class OutboxDispatcherTests(ServiceDatabases databases) : IClassFi
         await service.DisposeAsync();
 
         Assert.Equal(LogLevel.Warning, service.Log.LatestRecord.Level);
-        Assert.DoesNotContain("0.7.0", service.Log.LatestRecord.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -73,7 +73,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     public async Task Invalid_query_values_are_ignored()
     {
         await Customers.CreateAsync("address-1", Endpoint.UrlOf("well"));
-        await Window.GoAsync("/subscriptions?held=many&failing=perhaps&parked=2");
+        await Window.GoAsync("/subscriptions?held=many&failing=perhaps");
         await Window.By(AriaRole.Link, "address-1").WaitForAsync();
         Window.AssertQuiet();
     }

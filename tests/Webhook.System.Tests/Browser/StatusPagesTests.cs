@@ -45,7 +45,7 @@ public sealed class StatusPagesTests(DashboardCluster cluster, Chromium chromium
         await Window.Page.Context.ClearCookiesAsync();
         await Window.SignInAsync(DashboardCluster.Key);
         await Window.SaysAsync("rejectde-1");
-        await Window.GoAsync("/subscriptions?rejected=true&search=rejected-1");
+        await Window.GoAsync("/subscriptions?problem=rejected&search=rejected-1");
         await Window.SaysAsync("Events rejected");
         await Window.GoAsync("/subscriptions/rejected-1?tab=rejections");
         await Window.SaysAsync("Idempotency-Key");

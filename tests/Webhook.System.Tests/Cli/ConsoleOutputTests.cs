@@ -19,7 +19,7 @@ public sealed class ConsoleOutputTests
         {
             ("/v1/subscriptions/customer-1", "subscription show customer-1"),
             ("/v1/subscriptions/customer-1/attempts", "subscription attempts customer-1"),
-            ("/v1/subscriptions/customer-1/comparison", "event compare --subscription customer-1"),
+            ("/v1/subscriptions/customer-1/comparison", "event compare customer-1"),
             ("/v1/cluster?regions=false", "cluster show"),
         })
         {

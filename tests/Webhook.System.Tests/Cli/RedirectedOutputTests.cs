@@ -17,7 +17,7 @@ public sealed class RedirectedOutputTests(SharedNode shared) : IClassFixture<Sha
         }
 
         var (code, output, error) = await CommandRunner.RunAsync(
-            "event", "list", "--subscription", "piped-1", "--state", "undelivered", "--limit", "2",
+            "event", "list", "piped-1", "--state", "undelivered", "--limit", "2",
             "--url", $"{_node.Http.BaseAddress}");
 
         Assert.Equal(0, code);
@@ -34,7 +34,7 @@ public sealed class RedirectedOutputTests(SharedNode shared) : IClassFixture<Sha
         const string payload =
             """{"user":{"name":"Ann","First Name":"Ann"},"lesson":{"id":"1","title":"A","retake_score":120},"Final Grade":1,"completed_at":"soon"}""";
         var (code, _, error) = await CommandRunner.RunWithInputAsync(
-            payload, "event", "send", "-", "--subscription", "piped-2", "--url", $"{_node.Http.BaseAddress}");
+            payload, "event", "send", "piped-2", "-", "--url", $"{_node.Http.BaseAddress}");
 
         Assert.Equal(1, code);
         var lines = error.TrimEnd().Split('\n');

@@ -22,11 +22,11 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
             StringComparison.Ordinal);
         var file = Path.Combine(_folder.Path, "event.json");
         await File.WriteAllBytesAsync(file, LessonPayload.Render(Lessons.Sample("customer-1", "event-1")));
-        Assert.Matches(@"receipt +accepted", await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-1"));
-        Assert.Matches(@"receipt +duplicate", await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-1"));
+        Assert.Matches(@"receipt +accepted", await OkAsync(node, "event", "send", "customer-1", file, "--id", "event-1"));
+        Assert.Matches(@"receipt +duplicate", await OkAsync(node, "event", "send", "customer-1", file, "--id", "event-1"));
 
         // The endpoint accepts this event, so the refused event is eventually parked.
-        await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-2");
+        await OkAsync(node, "event", "send", "customer-1", file, "--id", "event-2");
         await node.AwaitAsync("customer-1", view => view.GetProperty("parked").GetInt32() == 1, "the refused event is parked");
 
         var shown = "";
@@ -44,10 +44,10 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
 
         Assert.Matches(
             @"event-1\tparked\tSample Sampleson\tsample@example.com\tA Sample Lesson\t1\t",
-            await OkAsync(node, "event", "list", "--subscription", "customer-1", "--search", "SAMPLE@", "--state", "parked"));
+            await OkAsync(node, "event", "list", "customer-1", "--search", "SAMPLE@", "--state", "parked"));
         Assert.Matches(
             $"(?s)current URL.*curl -X POST -i -g --path-as-is '{endpoint.Url}' ",
-            await OkAsync(node, "event", "show", "event-1", "--subscription", "customer-1"));
+            await OkAsync(node, "event", "show", "customer-1", "event-1"));
 
         endpoint.Answer = _ => 200;
         Assert.Matches(@"outcome +Delivered", await OkAsync(node, "subscription", "test", "customer-1"));
@@ -59,7 +59,7 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
                 .Contains("customer-1", StringComparison.Ordinal),
             "the list shows it as paused",
             seconds: 60);
-        Assert.Matches(@"customer-1\t[a-z, ]+\t127\.0\.0\.1.*\tPaused", listed);
+        Assert.Matches(@"customer-1\t[a-z]+\t127\.0\.0\.1.*\tPaused", listed);
         Assert.Matches(
             @"link  http://127\.0\.0\.1:\d+/link#[\w-]+\s+valid_until  \d",
             await OkAsync(node, "subscription", "link", "customer-1", "--valid-for", "01:00:00"));
@@ -161,10 +161,10 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
         await FailsAsync(node, "422 callback_url: ", "subscription", "set", "customer-1", "--callback-url", "ftp://example.com", "--key", Key);
         await OkAsync(node, "subscription", "set", "customer-1", "--new", "--callback-url", "https://example.com", "--key", Key);
         await FailsAsync(node, "412 If-None-Match: ", "subscription", "set", "customer-1", "--new", "--callback-url", "https://example.com", "--key", Key);
-        await FailsAsync(node, "file: ", "event", "send", Path.Combine(_folder.Path, "missing.json"), "--subscription", "customer-1", "--key", Key);
+        await FailsAsync(node, "file: ", "event", "send", "customer-1", Path.Combine(_folder.Path, "missing.json"), "--key", Key);
         var file = Path.Combine(_folder.Path, "event.json");
         await File.WriteAllTextAsync(file, "{}");
-        await FailsAsync(node, "--id: ", "event", "send", file, "--subscription", "customer-1", "--id", "é\n", "--key", Key);
+        await FailsAsync(node, "--id: ", "event", "send", "customer-1", file, "--id", "é\n", "--key", Key);
         var (code, _, error) = await RunAsync(node, "subscription", "list", "--key", "ключ");
         Assert.Equal(1, code);
         Assert.StartsWith("The API key in --key or WEBHOOK_KEY ", error, StringComparison.Ordinal);

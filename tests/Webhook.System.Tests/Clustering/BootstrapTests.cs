@@ -57,7 +57,7 @@ public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<Shar
         var members = new MemberTable(Open(await postgres.NewDatabaseAsync()));
         await members.ReadAsync(TimeSpan.Zero, CancellationToken.None);
         var claims = await Task.WhenAll(Enumerable.Range(1, 20).Select(
-            port => members.ClaimAsync($"akka.tcp://webhook@127.0.0.1:{port}", $"{port}", [], bootstraps: true, CancellationToken.None)));
+            port => members.ClaimAsync($"akka.tcp://webhook@127.0.0.1:{port}", $"{port}", [], CancellationToken.None)));
         Assert.Single(claims, claimed => claimed);
         Assert.Single(await members.ReadAsync(TimeSpan.Zero, CancellationToken.None));
     }

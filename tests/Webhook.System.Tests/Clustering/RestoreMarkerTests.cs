@@ -253,7 +253,7 @@ public sealed class RestoreMarkerTests : IAsyncLifetime, IDisposable
     public async Task Upgrade_raises_no_alarm_even_if_the_previous_release_has_run_on_a_restore_after_a_rollback(string provider)
     {
         await UseAsync(provider);
-        var program = await ReleasedNode.ProgramOfAsync(ReleasedState.Previous.Version);
+        var program = await ReleasedNode.GetProgramAsync();
         await RunPreviousAsync();
         await _node.StartAsync();
         await RestoreAsync();

@@ -52,7 +52,7 @@ public sealed class SettingsFileTests : IDisposable
         await File.WriteAllTextAsync(old, "");
         var error = await FailsAsync("""{ "Webhook": { "Persistence": { "ConnectionString": "Data Source=other.db" } } }""");
         Assert.StartsWith(
-            $"Webhook:Persistence:ConnectionString points to {Path.Combine(_folder.Path, "other.db")}, but version 0.3.0 resolved the same settings to {old}",
+            $"Webhook:Persistence:ConnectionString points to {Path.Combine(_folder.Path, "other.db")}, but another database exists at {old}",
             error,
             StringComparison.Ordinal);
     }

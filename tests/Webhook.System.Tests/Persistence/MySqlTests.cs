@@ -40,7 +40,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
             (await connection.QueryToListAsync<string>("SHOW TABLES")).Order(StringComparer.Ordinal));
 
         var claims = await Task.WhenAll(nodes.Index().Select(
-            n => new MemberTable(n.Item).ClaimAsync($"akka.tcp://webhook@127.0.0.1:{n.Index}", $"{n.Index}", [], bootstraps: true, CancellationToken.None)));
+            n => new MemberTable(n.Item).ClaimAsync($"akka.tcp://webhook@127.0.0.1:{n.Index}", $"{n.Index}", [], CancellationToken.None)));
         Assert.Single(claims, claimed => claimed);
     }
 

@@ -83,7 +83,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
         await ExecuteAsync($"SET synchronous_commit = {setting}");
         await new JournalTable(database).InsertAsync([new SerializedRecord("a", 2, 1, [1], "m", 1, "writer")]);
         new DatabaseKeyRepository(database, _ => null).Add("key-1", new XElement("key"));
-        Assert.True(await new MemberTable(database).ClaimAsync("node", "process", [], bootstraps: true, CancellationToken.None));
+        Assert.True(await new MemberTable(database).ClaimAsync("node", "process", [], CancellationToken.None));
         var links = new LinkRevocations(database, TimeProvider.System);
         await links.RevokeAsync("a", CancellationToken.None);
 

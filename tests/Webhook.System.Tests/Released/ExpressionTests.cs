@@ -34,7 +34,7 @@ public sealed class ExpressionTests
 
     private static async Task<Transform> LoadPreviousReleaseAsync()
     {
-        var folder = Path.GetDirectoryName(await ReleasedNode.ProgramOfAsync(ReleasedState.Previous.Version))!;
+        var folder = Path.GetDirectoryName(await ReleasedNode.GetProgramAsync())!;
         var context = new AssemblyLoadContext("released");
 
         // With the release's own libraries, the test also notices what a library update changes. The parser's name lacks an s.

@@ -11,36 +11,31 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Tests.Released;
 
-/// <summary>The interfaces and formats of every released version still work. Additions are allowed.</summary>
+/// <summary>The interfaces and formats of the previous release still work. Additions are allowed.</summary>
 [Trait("Category", "Gate")]
 public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode>
 {
-    [Theory]
-    [EachReleased]
-    public async Task Every_released_route_field_and_value_of_the_HTTP_API_is_still_described(string version)
+    [Fact]
+    public async Task Every_released_route_field_and_value_of_the_HTTP_API_is_still_described()
     {
         var today = OpenApiFacts.Of(await shared.Node.GetAsync("/openapi/v1.json"));
-        var released = OpenApiFacts.Of(new ReleasedState(version).ReadJson("openapi.json.gz"));
+        var released = OpenApiFacts.Of(ReleasedState.Previous.ReadJson("openapi.json.gz"));
         Assert.Contains("GET /v1/subscriptions/{id} answers 200 retry.due_at", released);
         Assert.Empty(released.Except(today));
     }
 
-    [Theory]
-    [EachReleased]
-    public void Every_released_command_still_takes_its_arguments_and_options(string version)
+    [Fact]
+    public void Every_released_command_still_takes_its_arguments_and_options()
     {
         var today = Leaves([CommandLine.Create(new NodeHost())], "").ToDictionary(c => c.Path, c => c.Commands);
-        Assert.All(new ReleasedState(version).Lines("commands.txt").Select(line => line.Split(" :: ")), released =>
+        Assert.All(ReleasedState.Previous.Lines("commands.txt").Select(line => line.Split(" :: ")), released =>
         {
             var commands = Assert.Contains(released[0], today);
             var options = commands.SelectMany(c => c.Options).SelectMany(o => o.Aliases.Append(o.Name));
             Assert.Empty(released[1].Split(' ').Except(options));
             // "event send <file> [options]"; what stands behind the options is no argument of the command's own.
             var arguments = released[2].Split(" [options]")[0].Split(' ').Where(word => word.Contains('<', StringComparison.Ordinal)).ToList();
-            // Before 0.6.0, event commands required --subscription, which takes the place of the leading argument.
-            var current = commands[^1].Arguments
-                .SkipWhile(a => a.Name == "subscription" && !released[2].Contains("<subscription>", StringComparison.Ordinal))
-                .ToList();
+            var current = commands[^1].Arguments;
             Assert.Equal(arguments.Select(word => word.Trim('[', '<', '>', '.', ']')), current.Take(arguments.Count).Select(a => a.Name));
             Assert.All(
                 current.Take(arguments.Count).Where((_, i) => arguments[i].StartsWith('[')),
@@ -49,11 +44,10 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
         });
     }
 
-    [Theory]
-    [EachReleased]
-    public void Every_released_setting_is_still_read(string version)
+    [Fact]
+    public void Every_released_setting_is_still_read()
     {
-        var settings = new ReleasedState(version).Lines("settings.txt")
+        var settings = ReleasedState.Previous.Lines("settings.txt")
             .Select(line => line.Split('=', 2))
             .ToLookup(
                 words => words.Length == 2,
@@ -70,9 +64,8 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
             OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build());
     }
 
-    [Theory]
-    [EachReleased]
-    public void Every_released_metric_is_still_measured(string version)
+    [Fact]
+    public void Every_released_metric_is_still_measured()
     {
         // Those of the shared node. Nodes that other tests are starting publish theirs on other threads.
         var today = new ConcurrentBag<string>();
@@ -81,13 +74,12 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
             listener.Start();
         }
 
-        Assert.Empty(new ReleasedState(version).Lines("metrics.txt").Except(today));
+        Assert.Empty(ReleasedState.Previous.Lines("metrics.txt").Except(today));
     }
 
-    [Theory]
-    [EachReleased]
-    public void Every_format_that_a_released_version_writes_is_still_read(string version) =>
-        Assert.All(new ReleasedState(version).Lines("formats.sha256").Select(line => line.Split("  ")), format =>
+    [Fact]
+    public void Every_format_that_the_previous_release_writes_is_still_read() =>
+        Assert.All(ReleasedState.Previous.Lines("formats.sha256").Select(line => line.Split("  ")), format =>
         {
             // "journal/ea1-news.golden"
             var (folder, manifest) = (Path.GetDirectoryName(format[1]), Path.GetFileNameWithoutExtension(format[1]).Split('-')[0]);

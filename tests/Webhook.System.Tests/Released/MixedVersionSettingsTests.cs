@@ -14,7 +14,7 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
     public async Task An_actor_of_0_20_neither_drops_settings_nor_gives_credentials_away_for_a_newer_node()
     {
         var database = await postgres.NewDatabaseAsync();
-        var first = new NodeSetup { Database = database, Program = await ReleasedNode.ProgramOfAsync("0.20.0") };
+        var first = new NodeSetup { Database = database, Program = await ReleasedNode.GetProgramAsync() };
         using var old = new NodeProcess(first with { SeedNodes = [first.ContactPoint] });
         await old.StartAsync();
         (await PutAsync(old, "", new { callback_url = Url, authorization = "Bearer a" })).EnsureSuccessStatusCode();

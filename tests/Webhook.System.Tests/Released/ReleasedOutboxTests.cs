@@ -37,10 +37,9 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
         await host.StopAsync();
     }
 
-    [Theory]
-    [EachReleased(Since = "0.5.0", Take = Releases.OldestAndNewest)]
+    [Fact]
     [Trait("Category", "Gate")]
-    public async Task Released_outbox_sends_the_events_that_the_current_outbox_kept_and_queued_again(string version)
+    public async Task Released_outbox_sends_the_events_that_the_current_outbox_kept_and_queued_again()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(_subscription, endpoint.Url);
@@ -56,7 +55,7 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
 
         await outbox.ResendAsync(DateTimeOffset.MinValue);
         await new OutboxTable(database.Connect).MeasureBacklogAsync(DateTimeOffset.UtcNow, CancellationToken.None);
-        await using var service = await ReleasedSender.StartOutboxAsync(version, _folder.File, shared.Node.Address);
+        await using var service = await ReleasedSender.StartOutboxAsync(ReleasedState.Previous.Version, _folder.File, shared.Node.Address);
         await AssertDeliveredAsync(endpoint);
     }
 
@@ -64,11 +63,6 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
     [EachReleased(Since = "0.5.0", Take = Releases.InBetween)]
     public Task Current_outbox_sends_the_events_of_any_other_release(string version) =>
         Current_outbox_sends_the_events_that_a_released_outbox_stored(version);
-
-    [Theory]
-    [EachReleased(Since = "0.5.0", Take = Releases.InBetween)]
-    public Task Any_other_release_sends_the_events_of_the_current_outbox(string version) =>
-        Released_outbox_sends_the_events_that_the_current_outbox_kept_and_queued_again(version);
 
     private async Task CommitEventsAsync(ReleasedSender service)
     {

@@ -5,16 +5,15 @@ namespace Webhook.Tests.Released;
 
 public sealed class ReleasedSenderTests
 {
-    [Theory]
-    [EachReleased(Take = Releases.OldestAndNewest)]
+    [Fact]
     [Trait("Category", "Gate")]
-    public async Task A_program_built_with_a_released_package_hands_events_over_to_todays_node(string version)
+    public async Task A_sender_of_the_previous_release_sends_events_to_the_current_node()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = new LocalNode(new NodeSetup());
         await node.StartAsync();
         await node.CreateSubscriptionAsync("customer-1", endpoint.Url);
-        await using var sender = await ReleasedSender.StartAsync(version, node.ContactPoint);
+        await using var sender = await ReleasedSender.StartAsync(ReleasedState.Previous.Version, node.ContactPoint);
         Assert.Equal("Accepted", await sender.SendAsync("customer-1", "event-0"));
 
         // Many at once go as batches.
@@ -26,9 +25,4 @@ public sealed class ReleasedSenderTests
         await Eventually.TrueAsync(() => endpoint.Distinct == 201, "every event arrives");
         Assert.All(endpoint.All, post => Assert.Equal(LessonPayload.Render(Lessons.Sample("customer-1", post.WebhookId)), post.Body));
     }
-
-    [Theory]
-    [EachReleased(Take = Releases.InBetween)]
-    public Task A_program_built_with_any_other_release_sends_events_too(string version) =>
-        A_program_built_with_a_released_package_hands_events_over_to_todays_node(version);
 }

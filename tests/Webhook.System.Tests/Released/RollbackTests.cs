@@ -22,7 +22,7 @@ public sealed class RollbackTests
     [Trait("Category", "Gate")]
     public async Task Previous_release_takes_over_the_database_under_traffic_and_loses_nothing(string provider, int count)
     {
-        var released = await ReleasedNode.ProgramOfAsync(Previous.Version);
+        var released = await ReleasedNode.GetProgramAsync();
         using var folder = new TempFolder();
         var database = await EmptyDatabase.CreateAsync(provider, folder);
         await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.Subscription switch { "failing" => 500, "refusing" => 422, _ => 200 });

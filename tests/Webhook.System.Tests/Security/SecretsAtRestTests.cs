@@ -64,7 +64,7 @@ public sealed class SecretsAtRestTests
         Assert.Contains("stored unencrypted in", output, StringComparison.Ordinal);
         Assert.Contains(files, f => Path.GetFileName(f).StartsWith("key-", StringComparison.Ordinal));
         var database = files.Where(f => Path.GetFileName(f).StartsWith("webhook.db", StringComparison.Ordinal)).Select(File.ReadAllBytes).ToList();
-        Assert.True(database.Exists(f => f.AsSpan().IndexOf(Encoding.UTF8.GetBytes(JournalRecords.SnapshotWithNumbers)) >= 0), "a snapshot was stored");
+        Assert.True(database.Exists(f => f.AsSpan().IndexOf(Encoding.UTF8.GetBytes(JournalRecords.Snapshot)) >= 0), "a snapshot was stored");
         Assert.True(database.Exists(f => f.AsSpan().IndexOf("event-after"u8) >= 0), "the files hold the events");
         Assert.All(files, file => Assert.All(new[] { Authorization, HeaderValue, FirstKey, SecondKey }.SelectMany(FormsOf), form =>
             Assert.True(OpenFiles.Read(file).AsSpan().IndexOf(form) < 0, $"{Path.GetFileName(file)} holds a secret")));

@@ -25,7 +25,7 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
         Assert.DoesNotContain("Ann", view.GetRawText(), StringComparison.Ordinal);
         Assert.Matches("rejected +2, .*user.team is unknown", await RunAsync("show", id));
         await Eventually.TrueAsync(async () => await IsListedAsync(id), "the list's filter finds it");
-        Assert.Matches($@"(?m)^{id}\trejected\t.*\t2\r?$", await RunAsync("list", "--rejected"));
+        Assert.Matches($@"(?m)^{id}\trejected\t.*\t2\r?$", await RunAsync("list", "--problem", "rejected"));
 
         await Node.SendAsync(id, "first");
         await Node.AwaitAsync(id, v => CountOf(v) == 1, "the resent event is no longer counted");

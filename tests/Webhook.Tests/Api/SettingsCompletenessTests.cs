@@ -269,10 +269,9 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
     }
 
     [Fact]
-    public async Task A_setting_survives_snapshots_and_messages_under_a_manifest_that_older_nodes_do_not_know()
+    public async Task A_setting_survives_snapshots_and_messages()
     {
         var vault = _node.Services.GetRequiredService<SecretVault>();
-        var written = new List<(SettingField Setting, string Manifest)>();
         foreach (var setting in SettingsTable.All)
         {
             var settings = (await AskAsync(new GetSettings(await CreateAsync(setting.Name)))).Value!.Settings;
@@ -288,58 +287,14 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             Assert.Equal(settings, Copy(JournalRecords.Table, new SettingsChanged(settings, default, false)).Settings);
             Assert.Equal(change, Copy(Messages, new PutSubscription("a", change, null)).Change);
             Assert.Equal(change, Copy(Messages, new CreateSubscription("a", change, null)).Change);
-
-            T Copy<T>(RecordTable table, T record)
-                where T : notnull
-            {
-                written.Add((setting, table.ManifestOf(record)));
-                return (T)table.Read(table.Write(record), table.ManifestOf(record));
-            }
         }
 
-        // 0.3.0 has no record for a reactivation, so the settings of 0.4.0 share that record's first manifest.
-        Assert.Empty(
-            from newer in written
-            where newer.Setting.Since > SettingsTable.V040
-            where written.Exists(older => older.Manifest == newer.Manifest && older.Setting.Since < newer.Setting.Since)
-            select $"{newer.Setting.Name} needs another manifest than {newer.Manifest}");
+        static T Copy<T>(RecordTable table, T record)
+            where T : notnull => (T)table.Read(table.Write(record), table.ManifestOf(record));
     }
 
     [Fact]
-    public async Task A_setting_keeps_its_manifests_next_to_a_setting_of_the_version_before()
-    {
-        foreach (var setting in SettingsTable.All.Where(setting => setting.Since > SettingsTable.V040))
-        {
-            var older = SettingsTable.All.Where(other => other.Since < setting.Since).OrderBy(other => other.Since).Last();
-            var both = SampleOf(setting.Name);
-            foreach (var (field, value) in SampleOf(older.Name))
-            {
-                both[field] = value!.DeepClone();
-            }
-
-            var lost = (await FindManifestsAsync(SampleOf(setting.Name))).Except(await FindManifestsAsync(both)).ToList();
-            Assert.True(lost.Count == 0, $"Put {string.Join(", ", lost)} after the manifests for {older.Name}.");
-        }
-
-        async Task<IEnumerable<string>> FindManifestsAsync(JsonObject body)
-        {
-            var id = await CreateBlankAsync();
-            await PutAsync(id, body);
-            var settings = (await AskAsync(new GetSettings(id))).Value!.Settings;
-            var created = new SubscriptionCreated(1, settings, default);
-            var change = Parse(body);
-            object[] records =
-            [
-                created, new SubscriptionRecreated(settings, default), new SettingsChanged(settings, default, false),
-                new SubscriptionSnapshot(SubscriptionRules.Apply(SubscriptionState.Initial, created), []),
-            ];
-            object[] messages = [new PutSubscription(id, change, null), new CreateSubscription(id, change, null)];
-            return records.Select(JournalRecords.Table.ManifestOf).Concat(messages.Select(Messages.ManifestOf));
-        }
-    }
-
-    [Fact]
-    public void A_setting_that_the_latest_release_lacks_names_a_later_version_and_is_in_the_upgrade_steps()
+    public void A_setting_that_the_latest_release_lacks_is_in_the_upgrade_steps()
     {
         var releases = Repository.PathOf("tests", "Webhook.System.Tests", "Released");
         var latest = Directory.GetDirectories(releases).Max(folder => Version.Parse(Path.GetFileName(folder)))!;
@@ -349,7 +304,6 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
         foreach (var setting in SettingsTable.All.Where(setting => !released.ContainsKey(setting.Name)))
         {
-            Assert.True(setting.Since > latest, $"{latest} was released without {setting.Name}. Give its row a later version.");
             foreach (var title in new[] { "Roll back", "Steps for each version" })
             {
                 Assert.True(

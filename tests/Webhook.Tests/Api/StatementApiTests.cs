@@ -55,7 +55,7 @@ public sealed class StatementApiTests(SharedNode shared) : IClassFixture<SharedN
         await Node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{_id}/events/gone");
 
         var (code, output, error) = await CommandRunner.RunAsync(
-            "event", "statement", "--subscription", _id, "--output", "json", "--url", $"{Node.Http.BaseAddress}");
+            "event", "statement", _id, "--output", "json", "--url", $"{Node.Http.BaseAddress}");
         Assert.True(code == 0, error);
         var events = JsonElement.Parse(output).GetProperty("events");
         Assert.Equal("""{"number":1,"event_id":null,"accepted_at":null,"delivered_at":null,"state":"removed"}""", events[0].GetRawText());

@@ -25,12 +25,12 @@ public sealed class ApiPathTests
 
         foreach (var command in NamesOf("event"))
         {
-            Refuses("--subscription: ", "event", command, "event-1", "--subscription", id);
+            Refuses("subscription: ", "event", command, id, "event-1");
         }
 
-        Refuses("id: ", "event", "show", id, "--subscription", "customer-1");
-        Refuses("id: ", "event", "drop", id, "--subscription", "customer-1");
-        Refuses("--id: ", "event", "send", "event.json", "--subscription", "customer-1", "--id", id);
+        Refuses("id: ", "event", "show", "customer-1", id);
+        Refuses("id: ", "event", "drop", "customer-1", id);
+        Refuses("--id: ", "event", "send", "customer-1", "event.json", "--id", id);
 
         static IEnumerable<string> NamesOf(string parent) =>
             Commands.Subcommands.Single(command => command.Name == parent).Subcommands.Select(command => command.Name);
@@ -42,8 +42,8 @@ public sealed class ApiPathTests
     [Theory]
     [InlineData("subscription show _operations")]
     [InlineData("subscription show a.b_c-1")]
-    [InlineData("event show customer-1:7:parked --subscription _operations")]
-    [InlineData("event drop sha256-0a --subscription 1")]
+    [InlineData("event show _operations customer-1:7:parked")]
+    [InlineData("event drop 1 sha256-0a")]
     public void Commands_accept_every_valid_id(string command) => Assert.Empty(Commands.Parse(command.Split(' ')).Errors);
 
     [Theory]

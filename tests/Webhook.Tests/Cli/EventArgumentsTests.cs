@@ -9,37 +9,37 @@ public sealed class EventArgumentsTests(SharedNode shared) : IClassFixture<Share
     private readonly RootCommand _commands = CommandLine.Create(new NodeHost());
 
     [Theory]
-    [InlineData("list acme", "")]
-    [InlineData("list --subscription acme", "")]
-    [InlineData("compare acme", "")]
-    [InlineData("statement acme", "")]
-    [InlineData("send acme - --id a", "-")]
-    [InlineData("send - --subscription acme", "-")]
-    [InlineData("show acme #17", "#17")]
-    [InlineData("show --a --subscription acme", "--a")]
-    [InlineData("drop acme a #2 c --yes", "a #2 c")]
-    [InlineData("drop a b --subscription acme", "a b")]
-    [InlineData("drop acme --all", "")]
-    [InlineData("drop acme a --all=false", "a")]
-    public void The_subscription_is_the_first_argument_or_an_option(string command, string operands)
+    [InlineData("list acme")]
+    [InlineData("compare acme")]
+    [InlineData("statement acme")]
+    [InlineData("send acme - --id a")]
+    [InlineData("import acme results.jsonl")]
+    [InlineData("show acme #17")]
+    [InlineData("show acme --a")]
+    [InlineData("drop acme a #2 c --yes")]
+    [InlineData("drop acme --all")]
+    [InlineData("drop acme a --all=false")]
+    public void The_subscription_is_the_first_argument(string command)
     {
         var parsed = _commands.Parse(["event", .. command.Split(' ')]);
         Assert.Empty(parsed.Errors);
-        Assert.Equal(("acme", operands), (EventArguments.SubscriptionOf(parsed), string.Join(' ', EventArguments.OperandsOf(parsed))));
+        Assert.Equal("acme", parsed.GetValue(EventArguments.Subscription));
     }
 
     [Theory]
-    [InlineData("list", "subscription id is missing")]
+    [InlineData("list", "missing")]
     [InlineData("list a/b", "subscription: ")]
-    [InlineData("list other --subscription acme", "Too many")]
-    [InlineData("list --subscription acme --serach ann", "--serach")]
+    [InlineData("list --subscription acme", "Unknown option --subscription")]
+    [InlineData("list acme --serach ann", "--serach")]
     [InlineData("show event-1", "missing")]
-    [InlineData("show acme a --subscription acme", "Too many")]
+    [InlineData("show event-1 --subscription acme", "Too many")]
     [InlineData("drop acme", "--all")]
-    [InlineData("drop acme --all=false", "missing")]
-    [InlineData("drop acme --all false", "missing")]
-    [InlineData("drop acme a --all", "not both")]
+    [InlineData("drop acme --all=false", "--all")]
+    [InlineData("drop acme --all false", "--all")]
+    [InlineData("drop acme a --all", "either")]
+    [InlineData("drop a --subscription acme", "Unknown option --subscription")]
     [InlineData("drop acme a --dry-run", "--dry-run")]
+    [InlineData("drop acme --all --dry-run", "--dry-run")]
     [InlineData("drop acme a ..", "id: ")]
     public void Wrong_arguments_are_explained(string command, string error) =>
         Assert.Contains(error, string.Join('\n', UsageErrors.Format(_commands.Parse(["event", .. command.Split(' ')]))), StringComparison.Ordinal);

@@ -23,7 +23,7 @@ public sealed class MistakenUrlTests
     [SystemTest]
     [InlineData(200, "subscription", "set", "customer-1", "--authorization", "Bearer token")]
     [InlineData(401, "subscription", "test", "customer-1")]
-    [InlineData(404, "event", "statement", "--subscription", "customer-1")]
+    [InlineData(404, "event", "statement", "customer-1")]
     [InlineData(401, "sample", "sender", "--contact-point", "127.0.0.1:1", "--callback-url", "http://127.0.0.1:1/hook")]
     public async Task Key_is_not_sent_to_a_server_that_is_not_a_node(int status, params string[] command)
     {
@@ -51,8 +51,8 @@ public sealed class MistakenUrlTests
         string[][] commands =
         [
             ["subscription", "set", "customer-1", "--callback-url", endpoint.Url],
-            ["event", "send", Repository.PathOf("docs", "lesson.json"), "--subscription", "customer-1", "--id", "event-1"],
-            ["event", "statement", "--subscription", "customer-1"],
+            ["event", "send", "customer-1", Repository.PathOf("docs", "lesson.json"), "--id", "event-1"],
+            ["event", "statement", "customer-1"],
         ];
         foreach (var command in commands)
         {

@@ -4,7 +4,6 @@ using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
-using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -44,7 +43,7 @@ public sealed class ClusterRecordTests : TestKit
         new CancelSubscription(Id), new PauseSubscription(Id), new ResumeSubscription(Id), new RemoveSubscription(Id),
         new ReplayParkedEvents(Id, ["event-1"]),
         new ReplayDeliveredEvent(Id, "event-1", Payload),
-        new DropEvent(Id, "event-1"), new EraseEvents(Id, ["event-1"]), new SendTest(Id), new DeleteExpired(Id, At), new ExpiredDeleted(Id),
+        new DropEvent(Id, "event-1"), new SendTest(Id), new DeleteExpired(Id, At), new ExpiredDeleted(Id),
         new EraseLearnerEvents(Id, new LearnerKey("ann@example.com", null), [new EventKey("event-1", At)]),
         new GetSubscription(Id), new GetHeldEvents(Id, true, 5, 10),
         new GetHeldEvents(Id, false, 5, 10) { Learner = new LearnerKey("ann@example.com", null) }, new GetEvent(Id, "event-1"),
@@ -55,15 +54,6 @@ public sealed class ClusterRecordTests : TestKit
         new CommandRejected(CommandError.Conflict, "id", "It is cancelled."),
         Event, new EventList([Event], 7), new EventFound(Event, 7, "https://example.com", true, Payload), new GenerationStart(4),
         new AttemptList([new AttemptRecord("event-1", 7, At, 1.5, Outcome.Delivered, 200, null, null, false)]),
-        new ForwardedEvents(new EventBatch(
-            [
-                new RenderedEvent(Id, "event-1", Payload),
-                new RenderedEvent("customer-2", "event-2", Payload)
-                {
-                    TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
-                }
-            ])),
-        StopForwarding.Instance,
         GetNodeReport.Instance, new NodeReport(178_000_000, [0, 5], [0, 4], [1, 0], [0, 0], [0, 2], 3, 1, 0.2, ["journal: The database did not answer."]),
         new CheckPort(), new PortChecked("TimedOut"),
         HandOff.Instance, StopPassivated.Instance,
@@ -101,8 +91,8 @@ public sealed class ClusterRecordTests : TestKit
     {
         var put = new PutSubscription(Id, SettingsChange.None, Discard: null) { Generation = 2, ByCustomer = true };
 
-        Assert.Equal("cp2", ClusterRecords.Table.ManifestOf(put));
-        Assert.Equal(put, ClusterRecords.Table.Read(ClusterRecords.Table.Write(put), "cp2"));
+        Assert.Equal("cp6", ClusterRecords.Table.ManifestOf(put));
+        Assert.Equal(put, ClusterRecords.Table.Read(ClusterRecords.Table.Write(put), "cp6"));
     }
 
     [Fact]
@@ -147,11 +137,11 @@ public sealed class ClusterRecordTests : TestKit
 
     [Theory]
     [MemberData(nameof(MessagesWithOAuth))]
-    public void OAuth_settings_go_between_nodes_under_manifests_that_version_040_does_not_read(object message) =>
+    public void Wire_format_of_OAuth_settings_is_unchanged(object message) =>
         GoldenFile.Check(ClusterRecords.Table, "cluster", message);
 
     [Fact]
-    public void Only_setting_an_OAuth_audience_needs_a_manifest_that_version_050_does_not_read()
+    public void Wire_format_of_an_OAuth_audience_is_unchanged()
     {
         var change = SettingsChange.None with { OAuth = OAuthChange.None with { Audience = "https://api.example.com" } };
         GoldenFile.Check(ClusterRecords.Table, "cluster", new PutSubscription(Id, change, null));
@@ -159,11 +149,10 @@ public sealed class ClusterRecordTests : TestKit
 
         var removal = new PutSubscription(Id, SettingsChange.None with { OAuth = OAuthChange.None with { Audience = (string?)null } }, null);
         Assert.Equal(removal, ClusterRecords.Table.Read(ClusterRecords.Table.Write(removal), "cp4"));
-        Assert.Equal("cp4", ClusterRecords.Table.ManifestOf(removal));
     }
 
     [Fact]
-    public void A_pause_a_restored_rotation_and_the_settings_query_have_manifests_that_version_070_does_not_read()
+    public void Wire_format_of_a_pause_a_restored_rotation_and_the_settings_query_is_unchanged()
     {
         var (secret, previous) = (new Secret("CfDJ8-new") { IsEncrypted = true }, new Secret("CfDJ8-old") { IsEncrypted = true });
         var settings = new SubscriptionSettings("https://example.com", null, 1, secret, previous, At)
@@ -183,19 +172,16 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
-    public void Setting_a_filter_has_a_manifest_that_version_070_does_not_read_but_removing_it_does_not()
+    public void Wire_format_of_a_filter_is_unchanged()
     {
         var put = new PutSubscription(Id, SettingsChange.None with { Filter = "score_percent >= `80`" }, null);
-        Assert.Equal("cp6", ClusterRecords.Table.ManifestOf(put));
-        Assert.Equal("cp2", ClusterRecords.Table.ManifestOf(put with { Change = put.Change with { Filter = (string?)null } }));
         GoldenFile.Check(ClusterRecords.Table, "cluster", put, "filter");
     }
 
     [Fact]
-    public void Setting_certificates_has_a_manifest_that_version_070_does_not_read()
+    public void Wire_format_of_certificates_is_unchanged()
     {
         var change = SettingsChange.None with { ClientCertificate = "certificate", ClientKey = new Secret("key") { IsEncrypted = true }, TrustedCa = "CA" };
-        Assert.Equal("cp6", ClusterRecords.Table.ManifestOf(new PutSubscription(Id, SettingsChange.None with { TrustedCa = "CA" }, null)));
         GoldenFile.Check(ClusterRecords.Table, "cluster", new PutSubscription(Id, change, null), "tls");
     }
 

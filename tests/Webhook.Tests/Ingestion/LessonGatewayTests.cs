@@ -169,17 +169,6 @@ public sealed class LessonGatewayTests : TestKit
     }
 
     [Fact]
-    public void What_a_node_of_version_0_4_forwards_goes_to_the_region_as_it_is()
-    {
-        Tell(new ForwardedEvents(new EventBatch([Event(1), Event(2)])));
-        Assert.Equal(["1", "2"], NextAccepted(2));
-        Assert.NotEqual(_sender.Ref, _region.Sender);
-        Tell(new ForwardedEvents(new EventBatch([Event(3)])));
-        Assert.Equal(["3"], NextAccepted(1));
-        Assert.Equal(_sender.Ref, _region.Sender);
-    }
-
-    [Fact]
     public void A_payload_that_makes_the_reader_throw_rejects_only_its_own_event()
     {
         using var unreadable = new ThrowingMemory();

@@ -30,8 +30,8 @@ internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At, bool
 /// <param name="NearlyFullOf">The queue limit, if this event made the queue nearly full.</param>
 /// <param name="Number">The sequence number; null if it directly follows that of the previous event.</param>
 /// <param name="Filtered">True if a filter left the event out; otherwise null.</param>
-/// <param name="FilterError">True if the filter gave an error; otherwise null. Version 0.8.0 ignores it.</param>
-/// <param name="FilterUndecided">True if the filter gave null; otherwise null. Version 0.9.0 ignores it.</param>
+/// <param name="FilterError">True if the filter gave an error; otherwise null.</param>
+/// <param name="FilterUndecided">True if the filter gave null; otherwise null.</param>
 /// <param name="LearnerHash">See <see cref="EventAccepted.Learner"/>. Version 0.20.0 ignores it.</param>
 internal sealed record AcceptedHeader(
     string EventId, int Bytes, string? TraceParent = null, int? NearlyFullOf = null, long? Number = null, bool? Filtered = null,

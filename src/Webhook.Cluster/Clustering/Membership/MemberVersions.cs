@@ -7,6 +7,17 @@ namespace Webhook.Cluster.Clustering;
 /// <param name="services">Resolves the actor system on use, because that needs some of this class's users to start.</param>
 public sealed class MemberVersions(IServiceProvider services)
 {
+    /// <summary>The oldest version that may share a cluster with this one.</summary>
+    internal static readonly AppVersion Oldest = AppVersion.Create("0.13.0");
+
+    internal static bool IsOutdated(AppVersion version) => version.CompareTo(Oldest) < 0;
+
+    /// <summary>
+    /// Must agree with the other overload, or a node would join a cluster and then down all its members. Reports have no version
+    /// up to 0.20.0, but they list the leaving members from 0.13.0 on.
+    /// </summary>
+    internal static bool IsOutdated(NodeReport report) => report.LeavingMembers is null;
+
     /// <summary>The address of a member whose version is older than <paramref name="version"/>; null if there is none.</summary>
     public Address? FindOlderThan(Version version)
     {

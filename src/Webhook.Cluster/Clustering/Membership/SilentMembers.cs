@@ -1,8 +1,8 @@
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Finds members that write no heartbeats to this node's database, such as a node older than 0.6 that joined from a copy. They
-/// are reported but not evicted, because a member that has lost its database connection looks the same.
+/// Finds members that write no heartbeats to this node's database, such as a node whose database is a copy. They are
+/// reported but not evicted, because a member that has lost its database connection looks the same.
 /// </summary>
 internal sealed class SilentMembers(TimeProvider clock)
 {

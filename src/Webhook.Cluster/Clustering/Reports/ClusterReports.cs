@@ -43,7 +43,6 @@ internal sealed class ClusterReports(ActorSystem system, NodeState self)
         }
         catch (AskTimeoutException)
         {
-            // Older versions that do not know GetNodeReport also time out.
             return null;
         }
     }

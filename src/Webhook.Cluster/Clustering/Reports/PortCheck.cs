@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>Asks a member to connect to the sender's address. Nodes older than 0.13.0 cannot read this message.</summary>
+/// <summary>Asks a member to connect to the sender's address.</summary>
 public sealed record CheckPort : INodeReportMessage;
 
 /// <summary>The reply to <see cref="CheckPort"/>.</summary>

@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Security.Encryption;
 
 /// <summary>
 /// Keeps nodes out of the target of <c>database copy</c>. The marker stands in for the encryption keys until the copy is
-/// verified. To version 0.9 it is an unreadable key, so those nodes stay out too, and no node creates a key of its own.
+/// verified. No node therefore creates a key of its own.
 /// </summary>
 /// <remarks>Uses plain SQL: on a busy machine, compiling a LINQ query can exceed the idle transaction timeout.</remarks>
 internal sealed class CopyMarker(Database database)

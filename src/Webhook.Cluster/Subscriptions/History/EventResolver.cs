@@ -29,8 +29,6 @@ internal static class EventResolver
                 return page.Rejection;
             }
 
-            // compat: 0.5
-            // Older nodes also return events that contain the text.
             if (page.Value.Events.FirstOrDefault(e => e.Number == number) is { } held)
             {
                 return held;

@@ -155,7 +155,6 @@ public sealed record ScanPosition(string SubscriptionId, long Record, long Waits
 {
     private const char Separator = ':';
 
-    /// <summary>Older nodes cannot parse this suffix, so they reject the cursor instead of searching everything.</summary>
     private const string ScopedSuffix = "only";
 
     /// <summary>Whether the request is limited to <see cref="SubscriptionId"/>.</summary>

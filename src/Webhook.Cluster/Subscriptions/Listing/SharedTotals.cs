@@ -92,7 +92,7 @@ public sealed class SharedTotals(
     }
 
     // compat: 0.9
-    // Older nodes do not store the problems.
+    // Older versions did not store the problems.
     private sealed record StoredTotals(
         IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullAt, DateTimeOffset CountedAt,
         IReadOnlyDictionary<string, int>? Problems)

@@ -92,7 +92,7 @@ public sealed class SubscriptionListTable(Database database)
         return engine.OnConflictUpdate(Name, "id", Columns.Skip(1).Select(c => c.Name), isReplaced);
     }
 
-    /// <summary>Adds the columns that older versions lack. Nodes on those versions keep writing rows without them.</summary>
+    /// <summary>Adds the columns that older versions lack.</summary>
     private static async Task AddColumnsAsync(
         DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
@@ -189,13 +189,13 @@ internal sealed class SubscriptionListRecord
     [Column("last_delivered_at")]
     public DateTimeOffset? LastDeliveredAt { get; set; }
 
-    /// <summary>Valid only if <see cref="Undelivered"/> is positive, because older nodes do not clear it.</summary>
+    /// <summary>Valid only if <see cref="Undelivered"/> is positive, because older versions did not clear it.</summary>
     [Column("oldest_queued_at")]
     public DateTimeOffset? OldestQueuedAt { get; set; }
 
     /// <summary>
     /// The record number that the columns below belong to. They are valid only if it equals <see cref="SequenceNumber"/>, because
-    /// older nodes update a row without them.
+    /// older versions updated a row without them.
     /// </summary>
     [Column("facts_sequence")]
     public long? FactsSequence { get; set; }

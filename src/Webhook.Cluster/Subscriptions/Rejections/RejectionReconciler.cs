@@ -13,7 +13,7 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// rollback. Its open warnings stay open, and those that its timer had ended stay ended.
 /// </summary>
 /// <remarks>
-/// This scans all rejections, so it runs only at startup. The upgrade steps therefore ask for a restart once 0.7.0 has stopped.
+/// This scans all rejections, so it runs only at startup.
 /// </remarks>
 public sealed partial class RejectionReconciler(
     Database database, RejectionTable table, TimeProvider clock, ILogger<RejectionReconciler> log)

@@ -77,13 +77,6 @@ public class FilterTests
         Assert.IsType<Duplicate>(Accept("in-3"));
     }
 
-    [Theory]
-    [InlineData("out", true, "filter")]
-    [InlineData("out", false, null)]
-    [InlineData(" ", true, null)]
-    public void A_filter_cannot_be_set_while_an_older_node_is_a_member(string filter, bool hasOlderMember, string? rejectedField) =>
-        Assert.Equal(rejectedField, SettingsTable.CheckMembers(SettingsChange.None with { Filter = filter }, _ => hasOlderMember)?.Field);
-
     [Fact]
     public void A_filtered_event_does_not_report_the_queue_as_nearly_full()
     {

@@ -58,17 +58,19 @@ public sealed class ErasureTests
         }
     }
 
-    // compat: 0.7
     [Fact]
     public void Erased_events_are_neither_sent_nor_accepted_again_and_the_others_are_delivered()
     {
         var subscription = TestSubscription.Active();
         subscription.Pause();
-        subscription.AcceptAll("a", "b", "c");
-        Assert.IsType<ExpiredDeleted>(subscription.Do(new EraseEvents(TestSubscription.Id, ["a", "c", "of-long-ago"])));
+        subscription.Accept("a", Payload);
+        subscription.Accept("b");
+        subscription.Accept("c", Payload);
+        EventKey[] keys = [new("a", subscription.Now), new("c", subscription.Now), new("of-long-ago", subscription.Now)];
+        Assert.IsType<ExpiredDeleted>(subscription.Do(new EraseLearnerEvents(TestSubscription.Id, new(null, "7"), keys)));
         subscription.Restart();
         Assert.Equal(["b"], subscription.QueuedIds);
-        Assert.IsType<Duplicate>(subscription.Accept("a"));
+        Assert.IsType<Duplicate>(subscription.Accept("a", Payload));
         subscription.Endpoint = _ => End.Ok;
         subscription.Resume();
         Assert.Equal("b", Assert.Single(subscription.Posts).EventId);

@@ -3,7 +3,6 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -304,22 +303,18 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         Assert.Contains("--output json", error.Message, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task An_import_finishes_through_a_gateway_that_limits_requests_and_requires_a_user_agent(bool isOlderNode)
+    [Fact]
+    public async Task An_import_finishes_through_a_gateway_that_limits_requests_and_requires_a_user_agent()
     {
-        await using var gateway = await Gateway.StartAsync(_node, isOlderNode);
+        await using var gateway = await Gateway.StartAsync(_node);
         using var api = new ApiConnection(gateway.BaseAddress, key: null);
         using var progress = new StringWriter();
         var importer = new Importer(api, _throttle, discard: null, progress) { ConfirmsState = true };
-        var plans = await importer.PlanAsync(SubscriptionCsv.Read($"id,callback_url,paused\ngateway-{isOlderNode},{Url},true"));
+        var plans = await importer.PlanAsync(SubscriptionCsv.Read($"id,callback_url,paused\ngateway-1,{Url},true"));
         await importer.ApplyAsync(plans);
 
         Assert.Null(plans[0].Error);
         Assert.Equal(Phase.Paused, (await ReadAsync(plans[0].Id)).Phase);
-        Assert.Equal(isOlderNode, $"{progress}".Contains("no warnings", StringComparison.Ordinal));
-        Assert.Equal(isOlderNode, $"{progress}".Contains("cannot confirm", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -405,12 +400,12 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         public static Task<UnconfirmingNode> StartAsync(int status) => StartAsync(new UnconfirmingNode(status));
     }
 
-    /// <summary>Rejects the first two requests with 429, and can hide the routes and the field that 0.7.0 lacks.</summary>
+    /// <summary>Rejects the first two requests with 429.</summary>
     private sealed class Gateway : LoopbackServer
     {
         private int _requests;
 
-        private Gateway(ApiNode node, bool isOlderNode) => Routes.Map("/{**path}", async (string path, HttpRequest request) =>
+        private Gateway(ApiNode node) => Routes.Map("/{**path}", async (string path, HttpRequest request) =>
         {
             using var reader = new StreamReader(request.Body);
             var body = await reader.ReadToEndAsync();
@@ -424,18 +419,12 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
                 return Results.Text("<h1>Too Many Requests</h1>", "text/html", statusCode: StatusCodes.Status429TooManyRequests);
             }
 
-            if (isOlderNode)
-            {
-                path = Regex.Replace(path, "dry-run|confirm", "unknown");
-                body = body.Replace("pause", "unknown", StringComparison.Ordinal);
-            }
-
             var (status, response) = await node.CallAsync(new HttpMethod(request.Method), $"/{path}", body.Length == 0 ? null : body);
             return status == HttpStatusCode.NoContent ? Results.NoContent() : Results.Text($"{response}", "application/json", statusCode: (int)status);
         });
 
         public Uri BaseAddress => new(Address);
 
-        public static Task<Gateway> StartAsync(ApiNode node, bool isOlderNode) => StartAsync(new Gateway(node, isOlderNode));
+        public static Task<Gateway> StartAsync(ApiNode node) => StartAsync(new Gateway(node));
     }
 }

@@ -48,7 +48,7 @@ public sealed class EvictionRulesTests
     {
         var clock = new FakeTimeProvider();
         var tracker = new PeerTracker(clock);
-        tracker.Add(new MemberId("peer", 1), isOlder: false);
+        tracker.Add(new MemberId("peer", 1));
         foreach (var seconds in new[] { 0, 1, 1, 60, 1 })
         {
             clock.Advance(TimeSpan.FromSeconds(seconds));
@@ -81,7 +81,6 @@ public sealed class EvictionRulesTests
     [Theory]
     [InlineData(nameof(Silence.HeartbeatUnchangedFor))]
     [InlineData(nameof(Silence.UnreachableFor))]
-    [InlineData(nameof(Silence.HasOlderMember))]
     [InlineData(nameof(MarkCheck.IsSelfMarked))]
     [InlineData(nameof(MarkCheck.IsSelfDown))]
     [InlineData(nameof(MarkCheck.HasSuspectRenewed))]
@@ -118,11 +117,8 @@ public sealed class EvictionRulesTests
         .Select(caseNumber =>
         {
             var random = Generators.CreateRandom(caseNumber);
-            var hasOlderNode = caseNumber % 10 == 0
-                && scenario is not (nameof(Any_one_node_takes_over_from_dead_nodes)
-                    or nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
             var cluster = new SimulatedCluster(
-                random, Math.Max(2, random.Next(6)), hasOlderNode, silence => Disable(silence, withoutClause), check => Disable(check, withoutClause),
+                random, Math.Max(2, random.Next(6)), silence => Disable(silence, withoutClause), check => Disable(check, withoutClause),
                 outage => Disable(outage, withoutClause));
             cluster.Run(Between(random, 2, 12));
             Scenarios[scenario](cluster, random);
@@ -210,7 +206,7 @@ public sealed class EvictionRulesTests
         }
 
         cluster.Run(40);
-        var mustLeave = (fault == 4 || (fault == 1 && !node.HasTraffic)) && !peer.IsOlder;
+        var mustLeave = fault == 4 || (fault == 1 && !node.HasTraffic);
         cluster.Require(cluster.Nodes.All(n => n.HasExited == (mustLeave && n == node)), mustLeave ? "Only that node leaves" : "All nodes stay");
     }
 
@@ -288,7 +284,7 @@ public sealed class EvictionRulesTests
         Heal(cluster);
         cluster.Run(15);
         cluster.Require(!cluster.Nodes.Any(n => n.WasEvicted), "Nobody is evicted");
-        cluster.Require(fault > 3 || cluster.Nodes.All(n => !n.HasExited && (n.IsOlder || n.Gate.IsOpen)), "Without a partition, all nodes keep working");
+        cluster.Require(fault > 3 || cluster.Nodes.All(n => !n.HasExited && n.Gate.IsOpen), "Without a partition, all nodes keep working");
     }
 
     private static void InjectAnyFaults(SimulatedCluster cluster, Random random)
@@ -355,7 +351,6 @@ public sealed class EvictionRulesTests
     {
         nameof(Silence.HeartbeatUnchangedFor) => silence with { HeartbeatUnchangedFor = TimeSpan.MaxValue },
         nameof(Silence.UnreachableFor) => silence with { UnreachableFor = TimeSpan.MaxValue },
-        nameof(Silence.HasOlderMember) => silence with { HasOlderMember = false },
         _ => silence,
     };
 

@@ -27,18 +27,16 @@ internal sealed class SimulatedCluster : TimeProvider
 
     /// <param name="random">Chooses the timings.</param>
     /// <param name="size">The number of nodes.</param>
-    /// <param name="hasOlderNode">Whether the last node runs 0.7.0.</param>
     /// <param name="observe">Changes what <see cref="EvictionRules.IsDead"/> gets, to disable a clause.</param>
     /// <param name="check">Changes what <see cref="EvictionRules.MayMark"/> gets, to disable a clause.</param>
     /// <param name="judge">Changes what <see cref="EvictionRules.MustDownItself"/> gets, to disable a clause.</param>
     public SimulatedCluster(
-        Random random, int size, bool hasOlderNode, Func<Silence, Silence> observe, Func<MarkCheck, MarkCheck> check, Func<Outage, Outage> judge)
+        Random random, int size, Func<Silence, Silence> observe, Func<MarkCheck, MarkCheck> check, Func<Outage, Outage> judge)
     {
         (_random, _observe, _check, _judge) = (random, observe, check, judge);
         Nodes = [.. Enumerable.Range(0, size).Select(i => new Node(new MemberId($"node-{i}", i), this)
         {
             Server = Primary,
-            IsOlder = hasOlderNode && i == size - 1,
             DueAt = random.NextDouble(),
             DetectionTime = 4 + (1.5 * random.NextDouble()),
         })];
@@ -86,7 +84,7 @@ internal sealed class SimulatedCluster : TimeProvider
                     UseDatabase(node);
                     WriteRecords(node);
                     WatchHeartbeats(node);
-                    Require(!node.WasEvicted || !(node.IsOlder || node.Gate.IsOpen), "An evicted node starts no write");
+                    Require(!node.WasEvicted || !node.Gate.IsOpen, "An evicted node starts no write");
                 }
             }
         }
@@ -118,7 +116,7 @@ internal sealed class SimulatedCluster : TimeProvider
         node.Gate.HasPeers = () => node.Tracker.HasPeers;
         foreach (var peer in Nodes.Where(peer => peer != node))
         {
-            node.Tracker.Add(peer.Id, peer.IsOlder);
+            node.Tracker.Add(peer.Id);
             node.HeardAt[peer] = Now;
         }
     }
@@ -208,7 +206,7 @@ internal sealed class SimulatedCluster : TimeProvider
 
     private void WatchHeartbeats(Node node)
     {
-        if (node.IsOlder || node.Gate.IsOpen || node.DownAt is not null)
+        if (node.Gate.IsOpen || node.DownAt is not null)
         {
             return;
         }
@@ -216,7 +214,7 @@ internal sealed class SimulatedCluster : TimeProvider
         var reports = Nodes.Where(peer => peer != node && IsActive(peer) && peer.Side == node.Side && !node.Downed.Contains(peer))
             .Select(peer => new NodeReport(0, [], [], [], [], [], 0, 0, 0, [])
             {
-                HeartbeatsCommittedFor = peer.IsOlder ? null : peer.Tracker.CommittedFor.TotalSeconds,
+                HeartbeatsCommittedFor = peer.Tracker.CommittedFor.TotalSeconds,
                 LastHeartbeat = peer.GivesProof ? peer.Evidence.Latest : null,
             });
         var outage = Outage.From(
@@ -232,7 +230,7 @@ internal sealed class SimulatedCluster : TimeProvider
 
     private void Heartbeat(Node node, long beganAt)
     {
-        if (IsMarked(node) && !node.IsOlder)
+        if (IsMarked(node))
         {
             node.Gate.Close();
             Down(node, node);
@@ -250,12 +248,9 @@ internal sealed class SimulatedCluster : TimeProvider
         node.Server.Members[node.Id.Address] = RowOf(node, node.Id) with { SeenAt = seenAt, Process = node.Process };
         node.Heartbeats.Confirmed(seenAt);
         node.Evidence.Confirmed(node.Process, seenAt, node.Server.Identity, rows);
-        if (!node.IsOlder)
-        {
-            node.Gate.Renew(beganAt);
-            node.Tracker.Observe(rows);
-            node.Marks = new(node.Tracker.FindMarks(silence => EvictionRules.IsDead(_observe(silence), StableAfter)));
-        }
+        node.Gate.Renew(beganAt);
+        node.Tracker.Observe(rows);
+        node.Marks = new(node.Tracker.FindMarks(silence => EvictionRules.IsDead(_observe(silence), StableAfter)));
     }
 
     private void Mark(Node node, Mark mark)
@@ -275,8 +270,6 @@ internal sealed class SimulatedCluster : TimeProvider
     internal sealed class Node(MemberId id, TimeProvider clock)
     {
         public MemberId Id => id;
-
-        public bool IsOlder { get; init; }
 
         public double DetectionTime { get; init; }
 

@@ -19,6 +19,14 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     private const string B = "akka.tcp://webhook@node-b:4053";
     private const string C = "akka.tcp://webhook@node-c:4053";
 
+    private const string Hocon = """
+        akka.loglevel = OFF
+        akka.stdout-loglevel = OFF
+        akka.actor.provider = cluster
+        akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
+        akka.coordinated-shutdown.exit-clr = off
+        """;
+
     private readonly TempFolder _folder = new();
     private readonly FakeTimeProvider _clock = new();
     private readonly FakeTimeProvider _leaseClock = new();
@@ -27,15 +35,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     private readonly Database _database;
     private readonly MemberTable _table;
     private readonly PeerTracker _tracker;
-    private readonly ActorSystem _system = ActorSystem.Create(
-        NetworkSetup.SystemName,
-        """
-        akka.loglevel = OFF
-        akka.stdout-loglevel = OFF
-        akka.actor.provider = cluster
-        akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
-        akka.coordinated-shutdown.exit-clr = off
-        """);
+    private readonly ActorSystem _system = ActorSystem.Create(NetworkSetup.SystemName, Hocon);
     private ClusterJoinService? _join;
     private volatile bool _isReadOnly;
     private volatile bool _isDatabaseSlow;
@@ -85,6 +85,24 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         Assert.Equal(MemberStatus.Up, Cluster.SelfMember.Status);
     }
 
+    [Theory]
+    [InlineData("0.12.0", true)]
+    [InlineData("0.13.0", false)]
+    public async Task A_node_that_joins_is_downed_if_it_is_older_than_0_13(string version, bool isDowned)
+    {
+        await JoinAsync();
+        await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "the node has bootstrapped a cluster");
+        using var system = ActorSystem.Create(NetworkSetup.SystemName, $"{Hocon}\nakka.cluster.app-version = \"{version}\"");
+        var other = Akka.Cluster.Cluster.Get(system);
+
+        other.Join(Cluster.SelfAddress);
+
+        await Eventually.TrueAsync(
+            () => isDowned ? other.IsTerminated : other.SelfMember.Status == MemberStatus.Up, "the node is downed or admitted");
+        Assert.Equal(isDowned, _lines.Any(line => line.Contains($"{version}, which is too old", StringComparison.Ordinal)));
+        Assert.Equal(MemberStatus.Up, Cluster.SelfMember.Status);
+    }
+
     [Fact]
     public async Task Last_heartbeats_of_removed_members_are_no_second_cluster()
     {
@@ -121,7 +139,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     public async Task Heartbeat_that_takes_longer_than_the_lease_does_not_open_the_write_gate()
     {
         await JoinAsync();
-        _tracker.Add(new MemberId(B, Uid: 1), isOlder: false);
+        _tracker.Add(new MemberId(B, Uid: 1));
         await UntilAsync(() => _tracker.ConfirmedAt is not null, "a heartbeat is confirmed");
         Assert.True(_database.WriteGate.IsOpen);
 
@@ -153,7 +171,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         await UntilAsync(() => _tracker.ConfirmedAt is not null, "a heartbeat is confirmed");
 
         var failedAt = _clock.GetTimestamp();
-        _tracker.Add(silent, isOlder: false);
+        _tracker.Add(silent);
         _tracker.SetReachable(silent, isReachable: false);
         await UntilAsync(() => _tracker.FindMembersToDown().Contains(silent), "the member is marked");
 

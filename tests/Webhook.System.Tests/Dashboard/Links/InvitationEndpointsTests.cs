@@ -246,17 +246,6 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
         Assert.Equal((HttpStatusCode.UnprocessableEntity, field), (status, problem.GetProperty("field").GetString()));
     }
 
-    [Fact]
-    public void Version_050_has_no_format_in_which_it_could_read_an_invitation_as_a_PUT()
-    {
-        var command = new AcceptInvitation("invited-6", SettingsChange.None with { CallbackUrl = Url });
-        var manifest = ClusterRecords.Table.ManifestOf(command);
-        var released = Repository.Read("tests", "Webhook.System.Tests", "Released", "0.5.0", "formats.sha256");
-        Assert.Contains("cluster/cn1", released, StringComparison.Ordinal);
-        Assert.DoesNotContain($"cluster/{manifest}", released, StringComparison.Ordinal);
-        Assert.IsType<AcceptInvitation>(ClusterRecords.Table.Read(ClusterRecords.Table.Write(command), manifest));
-    }
-
     private static string TokenOf(JsonElement response) => new Uri(response.GetProperty("link").GetString()!).Fragment[1..];
 
     private static async Task<HttpStatusCode> PostAsync(ScriptlessBrowser browser, string step, string token, string url = Url)

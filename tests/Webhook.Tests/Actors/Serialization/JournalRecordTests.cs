@@ -272,11 +272,11 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsWithOAuth))]
-    public void OAuth_settings_are_written_under_manifests_that_version_040_does_not_read(object record) =>
+    public void OAuth_settings_keep_their_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record);
 
     [Fact]
-    public void An_OAuth_audience_is_written_under_manifests_that_version_050_does_not_read()
+    public void An_OAuth_audience_keeps_its_stored_format()
     {
         var client = new OAuthClient("https://login.example.com/token", "client-1", Sealed("CfDJ8-client"), null) { Audience = "https://api.example.com" };
         var settings = Settings with { Authorization = null, OAuth = client };
@@ -291,7 +291,7 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void A_filter_is_written_under_manifests_that_version_070_does_not_read()
+    public void A_filter_keeps_its_stored_format()
     {
         var settings = Settings with { Filter = "score_percent >= `80`" };
         object[] records =
@@ -306,7 +306,7 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void Filtered_events_are_written_under_manifests_that_version_070_does_not_read()
+    public void Filtered_events_keep_their_stored_format()
     {
         var filtered = new EventAccepted("event-1", At, Payload) { Number = 7, IsFiltered = true };
         object[] records =
@@ -359,29 +359,20 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void Outages_are_written_under_the_manifests_of_version_0100()
+    public void Outages_keep_their_stored_format()
     {
         var outages = new OutageHistory(
             [new PastOutage(At.AddDays(-2), At.AddDays(-1), Suspended: true, "HTTP 401 Unauthorized.")],
             new OpenOutage(At, ReachedRetry: true, Suspended: false, "Connection refused."));
         var snapshot = new SubscriptionSnapshot(Full() with { Outages = outages }, []);
-        Assert.Equal(JournalRecords.Snapshot, JournalRecords.Table.ManifestOf(snapshot));
         GoldenFile.Check(JournalRecords.Table, "journal", snapshot, "outages");
     }
 
     [Fact]
-    public void Certificates_are_written_under_manifests_that_version_070_does_not_read()
+    public void Certificates_keep_their_stored_format()
     {
         var settings = Settings with { Tls = new TlsSettings("certificate", new Secret("key") { IsEncrypted = true }, "CA") };
         var changed = new SettingsChanged(settings, At, IsOtherEndpoint: true);
-        object[] records =
-        [
-            new SubscriptionCreated(1, settings, At),
-            changed,
-            new SubscriptionRecreated(settings, At),
-            new SubscriptionSnapshot(Full() with { Settings = settings }, [])
-        ];
-        Assert.Equal(["sc6", "ss6", "sa4", "st8"], records.Select(JournalRecords.Table.ManifestOf));
         GoldenFile.Check(JournalRecords.Table, "journal", changed, "tls");
     }
 
@@ -393,14 +384,6 @@ public sealed class JournalRecordTests
         var later = new AttemptFailed(unresolved with { ErrorKind = (ErrorKind)1_000 }, FailureConsequence.None, null, At);
         var read = (AttemptFailed)JournalRecords.Table.Read(JournalRecords.Table.Write(later), JournalRecords.Table.ManifestOf(later));
         Assert.Equal(later.Attempt, read.Attempt);
-    }
-
-    [Fact]
-    public void A_snapshot_with_an_outcome_that_version_030_cannot_read_has_another_manifest()
-    {
-        var unsent = Attempt with { Outcome = Outcome.TransformationFailed, Status = null };
-        Assert.Equal("st5", JournalRecords.Table.ManifestOf(new SubscriptionSnapshot(Full() with { Attempts = [unsent] }, [])));
-        Assert.Equal("st4", JournalRecords.Table.ManifestOf(new SubscriptionSnapshot(Full(), [])));
     }
 
     [Fact]

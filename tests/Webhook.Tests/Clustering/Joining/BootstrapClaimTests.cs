@@ -14,29 +14,19 @@ public sealed class BootstrapClaimTests
     private readonly ProcessIdentity _process = ProcessIdentity.ListeningOn("node-a", 4053);
 
     [Fact]
-    public void First_seed_node_bootstraps_immediately_if_there_are_no_other_members()
-    {
-        var claim = ClaimOf(A, [A, B]);
-        Assert.True(claim.Observe([]));
-        Assert.True(claim.CanBootstrap);
-    }
+    public void First_seed_node_bootstraps_immediately_if_there_are_no_other_members() =>
+        Assert.True(ClaimOf(A, [A, B]).Observe([]));
 
     [Fact]
     public void No_claim_is_made_while_the_database_is_unavailable() => Assert.False(ClaimOf(A, [A, B]).Observe(rows: null));
 
     [Fact]
-    public void Other_seed_nodes_give_the_first_a_head_start_and_hold_their_claim()
+    public void Other_seed_nodes_give_the_first_a_head_start()
     {
         var claim = ClaimOf(B, [A, B]);
         Assert.False(claim.Observe([]));
         _clock.Advance(SeedNodePolicy.HeadStart);
         Assert.True(claim.Observe([]));
-        claim.RecordClaim(claimed: true);
-        Assert.False(claim.CanBootstrap);
-        _clock.Advance(SeedNodePolicy.MemberWindow);
-        Assert.True(claim.CanBootstrap);
-        claim.RecordClaim(claimed: false);
-        Assert.False(claim.CanBootstrap);
     }
 
     [Fact]
@@ -81,13 +71,12 @@ public sealed class BootstrapClaimTests
     }
 
     [Fact]
-    public void Single_node_uses_a_shorter_heartbeat_timeout_except_for_version_0_3()
+    public void Single_node_uses_a_shorter_heartbeat_timeout()
     {
         var claim = ClaimOf(A, []);
-        claim.Observe([Seen(1), Seen(1, "0123 elsewhere")]);
+        Assert.False(claim.Observe([Seen(1, "0123 elsewhere")]));
         _clock.Advance(SeedNodePolicy.LoneMemberWindow + Moment);
-        Assert.False(claim.Observe([Seen(1), Seen(1, "0123 elsewhere")]));
-        Assert.Equal([Seen(1)], claim.Alive);
+        Assert.True(claim.Observe([Seen(1, "0123 elsewhere")]));
     }
 
     [Fact]

@@ -52,12 +52,17 @@ public sealed class JoinRulesTests
     }
 
     [Fact]
-    public void Every_member_must_connect_to_the_node_unless_it_is_leaving_or_too_old_to_try()
+    public void Every_member_must_connect_to_the_node_unless_it_is_leaving()
     {
-        AssertWaits(Observe(OlderReport, Report) with { Connected = [] }, JoinObstacle.PortClosed, "b");
         AssertWaits(Observe(Report, Report) with { Connected = [B.Address] }, JoinObstacle.PortClosed, "a");
         AssertJoins(Observe(Report with { LeavingMembers = [B.Address] }, Report) with { Connected = [A.Address] });
-        AssertJoins(Observe(OlderReport, OlderReport) with { Connected = [] });
+    }
+
+    [Fact]
+    public void Node_does_not_join_a_member_that_is_older_than_0_13()
+    {
+        AssertWaits(Observe(OlderReport, Report), JoinObstacle.MembersTooOld, "a");
+        AssertWaits(Observe(OlderReport, OlderReport) with { Connected = [] }, JoinObstacle.MembersTooOld, "a", "b");
     }
 
     [Fact]
@@ -71,12 +76,11 @@ public sealed class JoinRulesTests
     }
 
     [Fact]
-    public void Lone_node_claims_and_then_bootstraps_unless_a_seed_node_is_in_another_cluster()
+    public void Lone_node_bootstraps_unless_a_seed_node_is_in_another_cluster()
     {
         var alone = new JoinObservation(Self, [Self, Address.Parse(A.Address)]) { MayClaim = true };
-        Assert.Equal(JoinStep.Claim, JoinRules.Decide(alone).Step);
-        Assert.Equal(JoinStep.Bootstrap, JoinRules.Decide(alone with { CanBootstrap = true }).Step);
-        AssertWaits(alone with { CanBootstrap = true, UnprovenSeed = (alone.Seeds[1], TimeSpan.Zero) }, JoinObstacle.Searching);
+        Assert.Equal(JoinStep.Bootstrap, JoinRules.Decide(alone).Step);
+        AssertWaits(alone with { UnprovenSeed = (alone.Seeds[1], TimeSpan.Zero) }, JoinObstacle.Searching);
     }
 
     private static JoinObservation Observe(NodeReport? fromA, NodeReport? fromB) => new(Self, [Address.Parse(A.Address)])

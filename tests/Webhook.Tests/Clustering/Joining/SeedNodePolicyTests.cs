@@ -47,10 +47,10 @@ public sealed class SeedNodePolicyTests
     [Fact]
     public void First_seed_node_bootstraps_immediately_other_seed_nodes_later_and_other_nodes_never()
     {
-        Assert.Equal((TimeSpan.Zero, TimeSpan.Zero), SeedNodePolicy.BootstrapDelays(A, []));
-        Assert.Equal((TimeSpan.Zero, TimeSpan.Zero), SeedNodePolicy.BootstrapDelays(A, [A, B]));
-        Assert.Equal((SeedNodePolicy.HeadStart, SeedNodePolicy.MemberWindow), SeedNodePolicy.BootstrapDelays(B, [A, B]));
-        Assert.Null(SeedNodePolicy.BootstrapDelays(C, [A, B]));
+        Assert.Equal(TimeSpan.Zero, SeedNodePolicy.BootstrapDelay(A, []));
+        Assert.Equal(TimeSpan.Zero, SeedNodePolicy.BootstrapDelay(A, [A, B]));
+        Assert.Equal(SeedNodePolicy.HeadStart, SeedNodePolicy.BootstrapDelay(B, [A, B]));
+        Assert.Null(SeedNodePolicy.BootstrapDelay(C, [A, B]));
     }
 
     [Theory]

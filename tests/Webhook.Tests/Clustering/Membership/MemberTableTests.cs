@@ -55,26 +55,22 @@ public sealed class MemberTableTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_of_version_0_3_and_a_newer_one_share_the_table()
+    public async Task The_table_of_version_0_3_is_still_usable()
     {
         await ExecuteAsync("CREATE TABLE webhook_members (address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL)");
-        const string older = $"INSERT INTO webhook_members (address, seen_at) VALUES ('{B}', 0) ON CONFLICT (address) DO UPDATE SET seen_at = 0";
-        await ExecuteAsync(older);
+        await ExecuteAsync($"INSERT INTO webhook_members (address, seen_at) VALUES ('{B}', 0)");
         await _table.HeartbeatAsync(A, "a");
-        await ExecuteAsync(older);
-        Assert.Equal([(A, "a", true), (B, null, false)], await ReadAsync());
+        Assert.Contains((A, "a", true), await ReadAsync());
     }
 
     [Fact]
     public async Task Only_one_process_gets_the_claim_and_bootstrapping_deletes_dead_members()
     {
         await _table.HeartbeatAsync(B, "dead");
-        Assert.False(await _table.ClaimAsync(A, "a", [], bootstraps: false, CancellationToken.None));
+        Assert.False(await _table.ClaimAsync(A, "a", [], CancellationToken.None));
         var dead = await _table.ReadAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
-        Assert.True(await _table.ClaimAsync(A, "a", dead, bootstraps: false, CancellationToken.None));
-        Assert.Equal([(A, "a", true), (B, "dead", true)], await ReadAsync());
-        Assert.False(await _table.ClaimAsync(B, "b", dead, bootstraps: true, CancellationToken.None));
-        Assert.True(await _table.ClaimAsync(A, "a", dead, bootstraps: true, CancellationToken.None));
+        Assert.True(await _table.ClaimAsync(A, "a", dead, CancellationToken.None));
+        Assert.False(await _table.ClaimAsync(B, "b", dead, CancellationToken.None));
         Assert.Equal([(A, "a", true)], await ReadAsync());
     }
 
@@ -84,7 +80,7 @@ public sealed class MemberTableTests : IDisposable
         await HeartbeatAsync(B, TimeSpan.FromSeconds(-10));
         var dead = await _table.ReadAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
         await _table.HeartbeatAsync(B, "process");
-        Assert.False(await _table.ClaimAsync(A, "a", dead, bootstraps: true, CancellationToken.None));
+        Assert.False(await _table.ClaimAsync(A, "a", dead, CancellationToken.None));
     }
 
     private async Task HeartbeatAsync(string address, TimeSpan ago)

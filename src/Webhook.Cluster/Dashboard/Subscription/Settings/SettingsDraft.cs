@@ -18,17 +18,17 @@ public sealed record SettingsDraft(
     /// <summary>The OAuth fields; null if unedited.</summary>
     public OAuthDraft? OAuth { get; init; }
 
-    /// <summary>The settings that the form started from; null in a draft of version 0.16.0 or older.</summary>
+    /// <summary>The settings that the form started from; null if a stored draft lacks them.</summary>
     public SettingsBaseline? Baseline { get; init; }
 
-    /// <summary>The generation that the input is meant for; null in a draft of version 0.19.0 or older.</summary>
+    /// <summary>The generation that the input is meant for; null if a stored draft lacks it.</summary>
     public int? Generation { get; init; }
 
     public bool EditsClientCertificate { get; init; }
 
     public bool EditsTrustedCa { get; init; }
 
-    /// <summary>The draft's key in <see cref="Drafts"/>. Versions up to 0.13.0 expect secrets under <c>settings/</c>.</summary>
+    /// <summary>The draft's key in <see cref="Drafts"/>.</summary>
     public static string NameFor(SubscriptionView view)
     {
         ArgumentNullException.ThrowIfNull(view);

@@ -18,7 +18,7 @@ public sealed class HttpTransportTests
     [Theory]
     [InlineData(401, """{"type":"urn:webhook-actors:problem:key-needed","detail":"No."}""", "ApiKey")]
     [InlineData(403, """{"type":"urn:webhook-actors:problem:not-allowed","detail":"No."}""", "sender role")]
-    [InlineData(404, """{"type":"urn:webhook-actors:problem:no-such-call"}""", "0.7.0")]
+    [InlineData(404, """{"type":"urn:webhook-actors:problem:no-such-call"}""", "base URL")]
     [InlineData(404, "<html>ECHO</html>", "not from a node")]
     [InlineData(404, """{"type":"about:blank","detail":"ECHO"}""", "not from a node")]
     [InlineData(302, "", "Redirects")]

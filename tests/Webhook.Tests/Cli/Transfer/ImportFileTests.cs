@@ -16,9 +16,11 @@ public sealed class ImportFileTests
     [InlineData("sep=~\nSubscription ID~callback_url~max_in_flight~paused\n\n0012~https://example.com/a~4~1\n", 4)]
     [InlineData("[Draft] \"id\" list\n,id,callback_url,secret,max_in_flight,paused,\n,\"=\"\"0012\"\"\", \"https://example.com/a\",,4,TRUE,\n", 3)]
     [InlineData("{\"subscriptions\":[\n\n" + Expected + ",\n]}", 3)]
+    [InlineData("\ufeffid,callback_url,max_in_flight,paused\r\n0012,https://example.com/a,4,true\r\n\u001a", 2)]
+    [InlineData("\ufeff[" + Expected + "]\r\n\u001a", 1)]
     public void A_file_is_read_the_same_however_it_was_saved(string text, int line)
     {
-        Encoding[] encodings = [new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode, new UnicodeEncoding(false, false)];
+        Encoding[] encodings = [new UTF8Encoding(false), Encoding.UTF8, Encoding.Unicode, Encoding.BigEndianUnicode];
         Assert.All(encodings, encoding =>
         {
             var file = ImportFile.Parse([.. encoding.Preamble, .. encoding.GetBytes(text)]);
@@ -28,18 +30,20 @@ public sealed class ImportFileTests
     }
 
     [Theory]
-    [InlineData("Übersicht\nid;authorization\na;Bearer x", "Bearer x", false)]
-    [InlineData("id;authorization\na;Schlüssel", "Schlüssel", true)]
-    public void A_file_that_is_not_Unicode_is_flagged_only_if_a_value_depends_on_its_code_page(string text, string value, bool isGuessed)
+    [InlineData("id;authorization\na;Schlüssel", "iso-8859-1")]
+    [InlineData("id;authorization\na;Schlüssel", "utf-16")]
+    [InlineData("PK\u0003\u0004\u0014\u00FF", "iso-8859-1")]
+    public void A_workbook_or_a_file_in_another_encoding_is_refused_with_the_fix(string text, string encoding)
     {
-        var file = ImportFile.Parse(Encoding.Latin1.GetBytes(text));
-        Assert.Equal((value, isGuessed), ((string?)file.Rows[0].Fields["authorization"], file.IsEncodingGuessed));
+        var file = ImportFile.Parse(Encoding.GetEncoding(encoding).GetBytes(text));
+
+        Assert.Empty(file.Rows);
+        Assert.Contains("CSV UTF-8", Assert.Single(file.Errors).Text, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("", 1, "header")]
     [InlineData("a,https://example.com/a,hunter2", 1, "header")]
-    [InlineData("PK\u0003\u0004", 1, "workbook")]
     [InlineData("Title\nid,authorisation\na,hunter2", 2, "authorisation")]
     [InlineData("id,secret,Secret\na,hunter2,", 1, "twice")]
     [InlineData("id,transformation\na,\"{\n}\"\nb,x,hunter2", 4, "quotes")]

@@ -1,3 +1,5 @@
+using AsyncKeyedLock;
+
 namespace Webhook.Delivery.Transformations;
 
 /// <summary>Who is waiting for an evaluation. Within a subscription, the two kinds take turns.</summary>
@@ -16,9 +18,9 @@ internal enum EvaluationKind
 /// </summary>
 public sealed class TransformationScheduler
 {
-    private readonly KeyedLock<(string SubscriptionId, EvaluationKind Kind)> _quickTurns = new();
-    private readonly KeyedLock<(string SubscriptionId, EvaluationKind Kind)> _costlyTurns = new();
-    private readonly KeyedLock<string> _placesInLine = new();
+    private readonly AsyncKeyedLocker<(string SubscriptionId, EvaluationKind Kind)> _quickTurns = new();
+    private readonly AsyncKeyedLocker<(string SubscriptionId, EvaluationKind Kind)> _costlyTurns = new();
+    private readonly AsyncKeyedLocker<string> _placesInLine = new();
     private readonly DedicatedThreadTaskScheduler _thread = new(maxThreads: 1, "Transformations", TimeSpan.FromMinutes(1));
 
     /// <summary>Runs <paramref name="evaluate"/> once or twice.</summary>
@@ -30,7 +32,7 @@ public sealed class TransformationScheduler
         string subscriptionId, EvaluationKind kind, Func<long, T> evaluate, CancellationToken cancellation)
     {
         Task<T> costly;
-        using (await _quickTurns.AcquireAsync((subscriptionId, kind), cancellation).ConfigureAwait(false))
+        using (await _quickTurns.LockAsync((subscriptionId, kind), cancellation).ConfigureAwait(false))
         {
             try
             {
@@ -53,8 +55,8 @@ public sealed class TransformationScheduler
     private async Task<T> RunCostlyAsync<T>(
         string subscriptionId, EvaluationKind kind, Func<long, T> evaluate, CancellationToken cancellation)
     {
-        using var turn = await _costlyTurns.AcquireAsync((subscriptionId, kind), cancellation).ConfigureAwait(false);
-        using var place = await _placesInLine.AcquireAsync(subscriptionId, cancellation).ConfigureAwait(false);
+        using var turn = await _costlyTurns.LockAsync((subscriptionId, kind), cancellation).ConfigureAwait(false);
+        using var place = await _placesInLine.LockAsync(subscriptionId, cancellation).ConfigureAwait(false);
         return await _thread.RunAsync(() => evaluate(WorkMeter.TransformationBudget), cancellation).ConfigureAwait(false);
     }
 }

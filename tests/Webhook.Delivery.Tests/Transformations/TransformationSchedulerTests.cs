@@ -19,6 +19,40 @@ public sealed class TransformationSchedulerTests
     }
 
     [Fact]
+    public async Task A_subscriptions_evaluations_run_in_order_of_arrival()
+    {
+        var order = new ConcurrentQueue<int>();
+        var tasks = new List<Task>();
+        using var blocked = new ManualResetEventSlim();
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        tasks.Add(Task.Run(() => RunAsync(() =>
+        {
+            started.SetResult();
+            blocked.Wait(Patience);
+        })));
+        await started.Task;
+        foreach (var i in Enumerable.Range(0, 100))
+        {
+            tasks.Add(RunAsync(() => order.Enqueue(i)));
+        }
+
+        Assert.Empty(order);
+        blocked.Set();
+        await Task.WhenAll(tasks);
+
+        Assert.Equal(Enumerable.Range(0, 100), order);
+
+        Task RunAsync(Action evaluate) => _scheduler.RunAsync(
+            "a", EvaluationKind.Delivery,
+            _ =>
+            {
+                evaluate();
+                return true;
+            },
+            CancellationToken.None);
+    }
+
+    [Fact]
     public async Task Cheap_evaluation_waits_for_no_costly_one_even_of_its_own_subscription()
     {
         await using var other = await CostlyEvaluation.StartAsync(_scheduler);

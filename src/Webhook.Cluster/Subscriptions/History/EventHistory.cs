@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using AsyncKeyedLock;
 using Webhook.Cluster.Actors.Serialization;
-using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
@@ -38,7 +38,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     private readonly ReplayIndex _replays = new(journal);
 
     /// <summary>A subscription runs one search at a time, so that it cannot take all of <see cref="Searches"/>.</summary>
-    private readonly KeyedLock<string> _turns = new();
+    private readonly AsyncKeyedLocker<string> _turns = new();
 
     /// <summary>How long one request may scan the journal.</summary>
     internal TimeSpan SearchTimeout { get; set; } = TimeSpan.FromSeconds(2);
@@ -222,7 +222,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     internal async Task<T> SearchAsync<T>(string subscriptionId, Func<Task<T>> search, CancellationToken cancellation)
     {
-        using var turn = await _turns.AcquireAsync(subscriptionId, cancellation);
+        using var turn = await _turns.LockAsync(subscriptionId, cancellation);
         await Searches.WaitAsync(cancellation);
         try
         {

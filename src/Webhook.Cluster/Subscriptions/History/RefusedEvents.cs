@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Webhook.Delivery;
+using AsyncKeyedLock;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -12,12 +12,12 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
     public const int MaxCompared = 50;
 
     /// <summary>A subscription runs one comparison at a time, however many of its pages are open.</summary>
-    private readonly KeyedLock<string> _turns = new();
+    private readonly AsyncKeyedLocker<string> _turns = new();
 
     /// <summary>Finds what distinguishes the refused events.</summary>
     public async Task<Result<EventsCompared>> CompareAsync(string id, CancellationToken cancellation)
     {
-        using var turn = await _turns.AcquireAsync(id, cancellation);
+        using var turn = await _turns.LockAsync(id, cancellation);
         var reply = await NewestAsync(id, MaxCompared, cancellation);
         if (reply.IsRejected)
         {

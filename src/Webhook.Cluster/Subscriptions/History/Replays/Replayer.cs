@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using AsyncKeyedLock;
 using Webhook.Cluster.Clustering;
-using Webhook.Delivery;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -30,7 +30,7 @@ public sealed class Replayer(
     private readonly ConcurrentDictionary<string, ReplayProgress> _running = new(StringComparer.Ordinal);
 
     /// <summary>A subscription runs one count at a time, however many of its pages are open.</summary>
-    private readonly KeyedLock<string> _countTurns = new();
+    private readonly AsyncKeyedLocker<string> _countTurns = new();
 
     /// <summary>How long a request waits for a time range replay before the replay continues in the background.</summary>
     internal TimeSpan MaxWait { get; set; } = TimeSpan.FromSeconds(3);
@@ -165,7 +165,7 @@ public sealed class Replayer(
     public async Task<Result<Replayed>> CountBetweenAsync(
         string id, ReplayRange range, CancellationToken cancellation, int limit = MaxCount)
     {
-        using var turn = await _countTurns.AcquireAsync(id, cancellation);
+        using var turn = await _countTurns.LockAsync(id, cancellation);
         return await Task.Run(() => CountAsync(id, range, limit, cancellation), cancellation);
     }
 

@@ -1,8 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using Webhook.Domain;
-using Webhook.Messages;
 
 namespace Webhook.Cli;
 
@@ -42,24 +40,7 @@ internal static class TimeOption
             return Format(ago < now - DateTimeOffset.UnixEpoch ? (now - ago).UtcDateTime : DateTime.UnixEpoch);
         }
 
-        return Parse(text) is null ? null : text;
-    }
-
-    /// <summary>Reads a timestamp as the API may: as ISO 8601, or in a date format that events allow. Otherwise null.</summary>
-    public static DateTimeOffset? Parse(string text)
-    {
-        var json = new Utf8JsonReader(JsonSerializer.SerializeToUtf8Bytes(text));
-        json.Read();
-        if (DateReader.TryRead(json, out var time) is null && time is not null)
-        {
-            return time;
-        }
-
-        return text.Contains('T', StringComparison.OrdinalIgnoreCase)
-            && DateTime.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var iso)
-            && iso.Kind != DateTimeKind.Unspecified
-                ? iso.ToUniversalTime()
-                : null;
+        return TimestampText.Parse(text) is null ? null : text;
     }
 
     private static string Format(DateTime utc) => utc.ToString("O", CultureInfo.InvariantCulture);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Data.Common;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
+using Webhook.Domain;
 using Webhook.Messages;
 using Webhook.Outbox;
 using Webhook.Persistence;
@@ -76,7 +77,7 @@ internal static class OutboxCommands
             OutboxConnection.Option, since, subscriptions,
         };
         resend.SetAction(parsed => ReportErrorsAsync(() =>
-            ResendAsync(parsed, TimeOption.Parse(parsed.GetValue(since)!)!.Value, parsed.GetValue(subscriptions) ?? [])));
+            ResendAsync(parsed, TimestampText.Parse(parsed.GetValue(since)!)!.Value, parsed.GetValue(subscriptions) ?? [])));
         return resend;
     }
 

@@ -4,6 +4,7 @@ using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
+using Webhook.Domain;
 using Webhook.Messages;
 
 namespace Webhook.Cluster.Api;
@@ -57,7 +58,7 @@ internal static class OutboxEndpoints
             return problem;
         }
 
-        if (TimeField.Read(ReadText(body, Time)) is not { } time)
+        if (TimestampText.Parse(ReadText(body, Time)) is not { } time)
         {
             return TimeField.Invalid(Time);
         }

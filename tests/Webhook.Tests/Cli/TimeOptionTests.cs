@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using Webhook.Cli;
-using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Hosting;
+using Webhook.Domain;
 
 namespace Webhook.Tests.Cli;
 
@@ -20,7 +20,7 @@ public sealed class TimeOptionTests
     [InlineData("2026-12-25 14:30:00 UTC", "2026-12-25T14:30:00Z")]
     [InlineData("0001-01-01T00:00:00Z", "0001-01-01T00:00:00Z")]
     public void Dates_durations_and_timestamps_reach_the_API_as_the_intended_time(string text, string time) =>
-        Assert.Equal(DateTimeOffset.Parse(time, CultureInfo.InvariantCulture), TimeField.Read(TimeOption.ToTimestamp(text, Now)));
+        Assert.Equal(DateTimeOffset.Parse(time, CultureInfo.InvariantCulture), TimestampText.Parse(TimeOption.ToTimestamp(text, Now)));
 
     [Theory]
     [InlineData("")]
@@ -44,6 +44,7 @@ public sealed class TimeOptionTests
         var options = CommandTree.Visible(CommandLine.Create(new NodeHost())).SelectMany(command => command.Options)
             .Where(option => option.Name is "--since" or "--until").ToList();
         Assert.NotEmpty(options);
-        Assert.All(options, option => Assert.NotNull(TimeField.Read(new RootCommand { option }.Parse([option.Name, "2h"]).GetValue((Option<string?>)option))));
+        Assert.All(options, option => Assert.NotNull(
+            TimestampText.Parse(new RootCommand { option }.Parse([option.Name, "2h"]).GetValue((Option<string?>)option))));
     }
 }

@@ -3,6 +3,7 @@ using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 using static Webhook.Cluster.Api.Events.EventSelection;
 
@@ -86,7 +87,7 @@ internal static class ReplayEndpoint
     }
 
     private static DateTimeOffset? ReadTime(JsonElement value) =>
-        JsonBody.TryReadText(value, out var text) ? TimeField.Read(text) : null;
+        JsonBody.TryReadText(value, out var text) ? TimestampText.Parse(text) : null;
 
     /// <summary>Selects the events to replay. Give exactly one of <c>events</c>, <c>all</c> or a time range.</summary>
     private sealed record ReplayBody(

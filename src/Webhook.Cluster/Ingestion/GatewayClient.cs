@@ -8,7 +8,7 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Ingestion;
 
-/// <summary>Passes batches from HTTP requests to the gateway, so that they follow the same rules as events by remoting.</summary>
+/// <summary>Passes events from HTTP requests to the gateway, so that they follow the same rules as events by remoting.</summary>
 internal sealed class GatewayClient(
     ActorSystem system, IRequiredActor<LessonGateway> gateway, NodeShutdown shutdown, ReceiptRecorder recorder)
 {
@@ -53,6 +53,30 @@ internal sealed class GatewayClient(
         finally
         {
             Interlocked.Add(ref _waitingBytes, -bytes);
+        }
+    }
+
+    /// <summary>Asks the gateway directly, because a collector would add a quarter to the request's CPU time.</summary>
+    public async Task<Receipt> SendAsync(RenderedEvent rendered)
+    {
+        // Unlike a batch, a single event gets a 503, so that a proxy or the sender can try another node.
+        if (shutdown.Begun.IsCancellationRequested)
+        {
+            return Reject(rendered, NodeShutdown.TryAnotherNode);
+        }
+
+        try
+        {
+            var batch = new LessonGateway.LocalBatch([rendered]);
+            return await gateway.ActorRef.Ask<Receipt>(batch, ReceiptCollector.Timeout, shutdown.HandedOff);
+        }
+        catch (AskTimeoutException)
+        {
+            return Reject(rendered, SubscriptionClient.TimeoutDetail);
+        }
+        catch (OperationCanceledException)
+        {
+            return Reject(rendered, NodeShutdown.TryAnotherNode);
         }
     }
 

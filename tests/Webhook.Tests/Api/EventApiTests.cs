@@ -78,9 +78,18 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     [InlineData("{}", "with space", HttpStatusCode.UnprocessableEntity, "Idempotency-Key")]
     public async Task Invalid_event_is_rejected_with_the_field_name(string body, string? eventId, HttpStatusCode expected, string field)
     {
-        var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/events", body, eventId);
+        var id = $"invalid-{Guid.NewGuid():N}";
+        await _node.CreateAsync(id, "https://example.com/hook");
+        var (status, problem) = await _node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", body, eventId);
         Assert.Equal(expected, status);
         Assert.Equal(field, problem.GetProperty("field").GetString());
+    }
+
+    [Fact]
+    public async Task As_in_a_batch_an_unknown_subscription_is_reported_before_an_invalid_payload()
+    {
+        var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/events", "{}", "event-1");
+        Assert.Equal((HttpStatusCode.NotFound, "id"), (status, problem.GetProperty("field").GetString()));
     }
 
     [Fact]

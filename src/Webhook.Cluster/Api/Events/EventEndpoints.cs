@@ -6,7 +6,6 @@ using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
@@ -68,7 +67,7 @@ internal static class EventEndpoints
     }
 
     private static async Task<IResult> AcceptAsync(
-        string id, HttpContext context, SubscriptionClient client, ReceiptRecorder recorder)
+        string id, HttpContext context, GatewayClient gateway, ReceiptRecorder recorder)
     {
         var keys = context.Request.Headers[IdHeader];
         if (keys.Count > 1)
@@ -87,19 +86,15 @@ internal static class EventEndpoints
 
         var traceParent = Tracing.Checked(context.Request.Headers.TraceParent);
         var rendered = new RenderedEvent(id, eventId, bytes) { TraceParent = traceParent };
-        using var span = LessonGateway.BeginSpan(ref rendered);
-        var (canonical, rejected) = EventCheck.Check(rendered, SubscriptionField, IdHeader);
-        if (canonical is null)
+        if (EventCheck.CheckIds(rendered) is null)
         {
-            recorder.Record(rejected!, rendered.Payload);
-            Tracing.SetRejection(span, rejected!.Reason);
-            return ApiResults.From(rejected);
+            return ApiResults.From(await gateway.SendAsync(rendered));
         }
 
-        var receipt = await client.SendAsync(
-            new AcceptEvent(id, eventId, canonical.Payload) { TraceParent = canonical.TraceParent }, context.RequestAborted);
-        Tracing.SetRejection(span, (receipt as Rejected)?.Reason);
-        return ApiResults.From(receipt);
+        // The gateway would reject the event too, but under field names that this route doesn't have.
+        var rejected = EventCheck.Check(rendered, SubscriptionField, IdHeader).Fault!;
+        recorder.Record(rejected, rendered.Payload);
+        return ApiResults.From(rejected);
     }
 
     private static async Task<IResult> ListAsync(

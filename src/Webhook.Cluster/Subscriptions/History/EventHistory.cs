@@ -25,14 +25,16 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     /// <summary>Limits concurrent searches per node, so that journal writes keep priority.</summary>
     private static readonly SemaphoreSlim Searches = new(2);
 
+    /// <summary>Records that contain a filtered event.</summary>
+    private static readonly string[] Filtered = [JournalRecords.EventFiltered, JournalRecords.EventsAcceptedWithFiltered];
+
     /// <summary>Records that can contain a delivery or a filtered event.</summary>
     internal static readonly string[] Outcomes =
     [
         JournalRecords.EventsDelivered,
         JournalRecords.EventAcceptedAfterDeliveries,
         JournalRecords.EventsAccepted,
-        JournalRecords.EventFiltered,
-        JournalRecords.EventsAcceptedWithFiltered,
+        .. Filtered,
     ];
 
     private readonly ReplayIndex _replays = new(journal);
@@ -71,7 +73,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         ReplayRecords? replayed = null;
         await foreach (var (record, at, e) in OutcomesAsync(
-            subscriptionId, start, range.Since, range.Until,
+            subscriptionId, start, range.Since, range.Until, range.OnlyFiltered,
             (_, attempt) => !range.OnlyFiltered && range.Includes(attempt.EndedAt) && !hasPayload(attempt),
             filtered => range.Includes(filtered.At), cancellation))
         {
@@ -104,6 +106,17 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             subscriptionId, await journal.FindFirstSinceAsync(subscriptionId, start, earliest, cancellation),
             await journal.FindLastUntilAsync(subscriptionId, start, until < writtenBefore ? until : writtenBefore, cancellation),
             JournalRecords.Summaries);
+        if (range.OnlyFiltered)
+        {
+            var withFiltered = query with { Manifests = [JournalRecords.EventsSummarizedWithFiltered], IsSparse = true };
+            if (await journal.FirstAsync(withFiltered, cancellation) is not { } first)
+            {
+                yield break;
+            }
+
+            query = query with { From = first.Record };
+        }
+
         // Filtered events come last, because a later summary may record their delivery.
         var filtered = new Dictionary<long, EventSummary>();
         ReplayRecords? replayed = null;
@@ -160,7 +173,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         var from = events.Values.Min();
         var missing = events.ToDictionary(StringComparer.Ordinal);
         await foreach (var (_, _, delivered) in OutcomesAsync(
-                subscriptionId, new GenerationStart(from), since: null, until: DateTimeOffset.MaxValue,
+                subscriptionId, new GenerationStart(from), since: null, until: DateTimeOffset.MaxValue, onlyFiltered: false,
                 (record, a) => record >= missing.GetValueOrDefault(a.EventId, long.MaxValue), _ => false, cancellation))
         {
             if (delivered.Payload.IsEmpty)
@@ -240,7 +253,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     /// payload is empty. The scan begins at <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
     /// </summary>
     private async IAsyncEnumerable<(long Record, DateTimeOffset At, EventAccepted Event)> OutcomesAsync(
-        string subscriptionId, GenerationStart start, DateTimeOffset? since, DateTimeOffset until,
+        string subscriptionId, GenerationStart start, DateTimeOffset? since, DateTimeOffset until, bool onlyFiltered,
         Func<long, AttemptRecord, bool> matches, Func<EventAccepted, bool> matchesFiltered,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -249,7 +262,14 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             : start.Record;
         // A drop hides all earlier acceptances and replays of the event, even if their POST completed after the drop.
         var dropped = await FindRemovedAsync(subscriptionId, start, first, cancellation);
-        await foreach (var (page, _) in journal.PagesAsync(new(subscriptionId, first, long.MaxValue, Outcomes), cancellation))
+        var query = new JournalQuery(subscriptionId, first, long.MaxValue, Outcomes);
+        if (onlyFiltered)
+        {
+            var last = await journal.FindLastUntilAsync(subscriptionId, first, until, cancellation);
+            query = query with { To = last, Manifests = Filtered, IsSparse = true };
+        }
+
+        await foreach (var (page, _) in journal.PagesAsync(query, cancellation))
         {
             // Deliveries are recorded within seconds, so no later record can be in range.
             var records = page.Select(row => (row.Record, Parts: ReadParts(row)))
@@ -305,8 +325,16 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         var query = new JournalQuery(subscriptionId, start.Record, to, Outcomes) { Descending = true, Paging = paging };
         var byAcceptance = await AcceptanceScan.CreateAsync(journal, subscriptionId, start, filter, cancellation);
         var parts = byAcceptance is null ? [query] : await byAcceptance.NarrowAsync(query, cancellation);
+        var scan = new JournalScan(journal, subscriptionId, SearchTimeout);
+        var searchedFrom = to;
+        var queries = parts.ToAsyncEnumerable();
+        if (filter.State == EventFilter.Filtered)
+        {
+            queries = queries.SelectMany(NarrowToFilteredAsync);
+        }
+
         var read = 0;
-        await foreach (var (page, isFull) in parts.ToAsyncEnumerable().SelectMany(part => journal.PagesAsync(part, cancellation)))
+        await foreach (var (page, isFull) in queries.SelectMany(part => journal.PagesAsync(part, cancellation)))
         {
             var matches = filter.State == EventFilter.Filtered
                 ? []
@@ -344,7 +372,28 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             }
         }
 
-        return new EventList(await AddDelaysAsync(), null);
+        if (!scan.StoppedEarly)
+        {
+            return new EventList(await AddDelaysAsync(), null);
+        }
+
+        var ticks = await journal.WrittenAtAsync(subscriptionId, searchedFrom, cancellation);
+        return new EventList(await AddDelaysAsync(), searchedFrom) { SearchedBackTo = new DateTimeOffset(ticks, TimeSpan.Zero) };
+
+        // The database selects these records by manifest. They can be far apart, so only the windows limit the time.
+        async IAsyncEnumerable<JournalQuery> NarrowToFilteredAsync(JournalQuery part)
+        {
+            var first = filter.Since is { } since
+                ? await journal.FindFirstSinceAsync(subscriptionId, part.From, since, cancellation)
+                : part.From;
+            var range = new RecordRange(first, Math.Min(part.To, await journal.GetHighestAsync(subscriptionId, cancellation)));
+            var windows = scan.WindowsAsync(range, descending: true, cancellation);
+            await foreach (var window in windows.TakeWhile(_ => !scan.StoppedEarly))
+            {
+                yield return part with { From = window.First, To = window.Last, Manifests = Filtered };
+                searchedFrom = window.First;
+            }
+        }
 
         async Task<List<EventView>> AddDelaysAsync()
         {
@@ -359,7 +408,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         var search = new SearchQuery(filter.Search);
         return from row in page
-               where row.Manifest is JournalRecords.EventFiltered or JournalRecords.EventsAcceptedWithFiltered
+               where Filtered.Contains(row.Manifest)
                from e in FilteredIn(ReadParts(row)).Reverse()
                where filter.Includes(EventFields.ReadCompletedAt(e.Payload), e.At, deliveredAt: null)
                let fields = EventFields.FromPayload(e.Payload)

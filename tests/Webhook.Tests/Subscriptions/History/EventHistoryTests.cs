@@ -226,6 +226,54 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
         Assert.Equal("event-2", Assert.Single(replayable).Event.EventId);
     }
 
+    [Fact]
+    public async Task Filtered_events_are_listed_and_replayed_without_reading_deliveries()
+    {
+        await WriteAsync(
+            "b",
+            from: 1,
+            Accepted("event-1", second: 0) with { Number = 1, IsFiltered = true },
+            Accepted("event-2", second: 1) with { Number = 2 },
+            Delivered("event-2", 2, second: 2),
+            new EventsAccepted(null, [Accepted("event-3", second: 3) with { Number = 3, IsFiltered = true }]),
+            Delivered("event-2", 2, second: 4));
+        await using var connection = _database.Connect();
+        await connection.ExecuteAsync("UPDATE journal SET message = x'00' WHERE manifest = 'ed1'");
+        var filter = new EventFilter(EventFilter.Filtered);
+        var range = new ReplayRange(At, At.AddMinutes(1), OnlyFiltered: true);
+
+        var newest = await _history.DeliveredAsync("b", new(1), filter, null, limit: 1, default);
+        var rest = await _history.DeliveredAsync("b", new(1), filter, newest.Next, limit: 10, default);
+        var replayable = await _history.ReplayableAsync("b", new(1), range, _ => false, default).ToListAsync();
+
+        Assert.Equal(["event-3", "event-1"], newest.Events.Concat(rest.Events).Select(e => e.EventId));
+        Assert.Null(rest.Next);
+        Assert.Equal(["event-1", "event-3"], replayable.Select(e => e.Event.EventId));
+    }
+
+    [Fact]
+    public async Task A_search_for_a_filtered_event_continues_after_its_time_limit()
+    {
+        await WriteAsync("b", from: 1, Accepted("event-1", second: 0) with { IsFiltered = true });
+        await using var connection = _database.Connect();
+        await connection.ExecuteAsync(
+            """
+            WITH RECURSIVE later(number) AS (SELECT 2 UNION ALL SELECT number + 1 FROM later WHERE number < 60000)
+            INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted)
+            SELECT 'subscription-b', number, @created, x'00', 'ed1', 1, '', 0 FROM later
+            """,
+            new DataParameter("created", At.UtcTicks));
+        _history.SearchTimeout = TimeSpan.Zero;
+        var filter = new EventFilter(EventFilter.Filtered);
+
+        var first = await _history.DeliveredAsync("b", new(1), filter, null, limit: 10, default);
+        var rest = await _history.DeliveredAsync("b", new(1), filter, first.Next, limit: 10, default);
+
+        Assert.Empty(first.Events);
+        Assert.Equal(At, first.SearchedBackTo);
+        Assert.Equal("event-1", Assert.Single(rest.Events).EventId);
+    }
+
     private async Task<EventTrail> ReadTrailAsync(string eventId, long payloadRecord)
     {
         var lookup = await _history.LookupAsync("a", new GenerationStart(1), CancellationToken.None);

@@ -297,9 +297,9 @@ internal sealed class ImportPlan
             Settings[SettingsChange.KeepCredentialsField] = true;
         }
 
-        if (row.AllowsDeepMerge)
+        if (row.AllowsLegacyExpressions)
         {
-            Settings[SettingsChange.AllowDeepMergeField] = true;
+            Settings[SettingsChange.AllowLegacyExpressionsField] = true;
         }
     }
 

@@ -22,12 +22,12 @@ internal static class ExpressionChecks
         CheckTransformation(budget, change.Transformation.Value) ?? CheckFilter(change.Filter.Value);
 
     /// <summary>
-    /// Rejects an expression whose result for the sample differs from standard JMESPath's, unless <paramref name="stored"/>
-    /// already has that expression. Run <see cref="Check"/> first.
+    /// Applies the rules that stored expressions are exempt from, because earlier versions accepted them. An expression is new
+    /// unless <paramref name="stored"/> has it. Run <see cref="Check"/> first.
     /// </summary>
-    public static CommandRejected? CheckMerge(long budget, SettingsChange change, SubscriptionView? stored)
+    public static CommandRejected? CheckNew(long budget, SettingsChange change, SubscriptionView? stored)
     {
-        if (change.AllowDeepMerge)
+        if (change.AllowLegacyExpressions)
         {
             return null;
         }
@@ -38,13 +38,19 @@ internal static class ExpressionChecks
 
         CommandRejected? CheckField(string field, string? given, string? current, Func<string?, CommandRejected?> checkLength)
         {
-            if (given is null || given == current || checkLength(given) is not null
-                || !MergeComparison.Differs(budget, given, SampleLesson.Payload))
+            if (given is null || given == current || checkLength(given) is not null)
             {
                 return null;
             }
 
-            return new CommandRejected(CommandError.Invalid, field, MergeProblem) { Code = CommandRejected.DeepMerge };
+            if (ExpressionAdvice.CheckParentheses(given) is { } tooDeep)
+            {
+                return new CommandRejected(CommandError.Invalid, field, tooDeep) { Code = CommandRejected.DeepNesting };
+            }
+
+            return MergeComparison.Differs(budget, given, SampleLesson.Payload)
+                ? new CommandRejected(CommandError.Invalid, field, MergeProblem) { Code = CommandRejected.DeepMerge }
+                : null;
         }
     }
 

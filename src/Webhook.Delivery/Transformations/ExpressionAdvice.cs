@@ -79,6 +79,9 @@ internal static partial class ExpressionAdvice
     [GeneratedRegex(@"^[A-Za-z_][A-Za-z0-9_]*\z")]
     private static partial Regex PlainName { get; }
 
+    [GeneratedRegex(Quoted)]
+    private static partial Regex QuotedText { get; }
+
     /// <summary>Whether a field's name needs no quotes.</summary>
     public static bool IsPlainName(string name) => PlainName.IsMatch(name);
 
@@ -125,6 +128,25 @@ internal static partial class ExpressionAdvice
         IsPlainName(name.Value) || !name.Value.Any(char.IsLetter) ? name.Value : $"\"{name}\"";
 
     private static bool IsPathCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c is '_' or '.';
+
+    /// <summary>Returns an error if parentheses are nested too deeply. The parser does not report them.</summary>
+    public static string? CheckParentheses(string expression)
+    {
+        var depth = 0;
+        foreach (var character in QuotedText.Replace(expression, ""))
+        {
+            if (character == ')')
+            {
+                depth--;
+            }
+            else if (character == '(' && ++depth > ExpressionBuilder.MaxDepth)
+            {
+                return $"Parentheses are nested more than {ExpressionBuilder.MaxDepth} levels deep. Remove the unnecessary ones.";
+            }
+        }
+
+        return null;
+    }
 
     private static bool IsValid(string expression) => TransformationExpression.TryParse(expression) is not null;
 

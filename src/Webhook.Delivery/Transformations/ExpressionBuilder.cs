@@ -12,7 +12,7 @@ namespace Webhook.Delivery.Transformations;
 /// <summary>Builds an expression tree from the JMESPath parser's callbacks, and meters the work of every node.</summary>
 internal sealed partial class ExpressionBuilder : IJmesPathGenerator
 {
-    private const int MaxDepth = 64;
+    public const int MaxDepth = 64;
 
     private readonly string _text;
     private readonly WorkMeter _meter = new();

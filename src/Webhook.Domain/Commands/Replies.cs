@@ -67,6 +67,9 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     /// <summary>The <see cref="Code"/> of an expression whose result depends on the deep <c>merge()</c>.</summary>
     internal const string DeepMerge = "deep-merge";
 
+    /// <summary>The <see cref="Code"/> of an expression whose parentheses are nested too deeply.</summary>
+    internal const string DeepNesting = "deep-nesting";
+
     /// <summary>
     /// The <see cref="Field"/> of a rejection that concerns an event instead of its subscription. An actor sends such a
     /// <see cref="CommandError.NotFound"/> only after a commit: see <see cref="CommandReply.ConfirmsStoredState"/>.

@@ -14,7 +14,7 @@ public sealed record SettingsChange(
     Optional<Secret> SigningSecret)
 {
     internal const string KeepCredentialsField = "keep_credentials";
-    internal const string AllowDeepMergeField = "allow_deep_merge";
+    internal const string AllowLegacyExpressionsField = "allow_legacy_expressions";
 
     public static readonly SettingsChange None = new(default, default, default, default);
 
@@ -63,9 +63,9 @@ public sealed record SettingsChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepCredentials { get; init; }
 
-    /// <summary>Whether the expressions were stored before, so that they may rely on the deep <c>merge()</c>.</summary>
+    /// <summary>Whether the expressions were stored before, so that the rules for new expressions do not apply.</summary>
     [JsonIgnore]
-    public bool AllowDeepMerge { get; init; }
+    public bool AllowLegacyExpressions { get; init; }
 
     /// <summary>
     /// The secret that keeps signing for a while if <see cref="SigningSecret"/> is new; null for the secret that it replaces.
@@ -86,7 +86,7 @@ public sealed record SettingsChange(
             .Append(EncryptedSecrets is null ? null : "encrypted_secrets")
             .Append(Pause ? "pause" : null)
             .Append(KeepCredentials ? KeepCredentialsField : null)
-            .Append(AllowDeepMerge ? AllowDeepMergeField : null)
+            .Append(AllowLegacyExpressions ? AllowLegacyExpressionsField : null)
             .OfType<string>());
 
     /// <summary>The names of the settings in this change, including those in <see cref="EncryptedSecrets"/>.</summary>

@@ -25,8 +25,9 @@ internal static class ProblemSchema
             Add("field", "The invalid field, parameter or header. Omitted if the error is not about a specific field.");
             Add(
                 "code",
-                "`syntax-error` if a filter or transformation cannot be parsed, and `deep-merge` if its `merge()` is ambiguous. "
-                    + "A dry run returns `new-host` if a new host would get stored credentials. More codes may be added.");
+                "`syntax-error` if a filter or transformation cannot be parsed, `deep-merge` if its `merge()` is ambiguous, and "
+                    + "`deep-nesting` if its parentheses are nested too deeply. A dry run returns `new-host` if a new host would "
+                    + "get stored credentials. More codes may be added.");
             Add("header", "The name of the custom header that is invalid, if the field is `headers`.");
             Add("trace_id", "Identifies the request's trace.");
             schema.Properties["rejection"] = new OpenApiSchema

@@ -46,9 +46,10 @@ namespace Webhook.Cluster.Api.Subscriptions;
 /// Set to true to send the stored credentials to a new host. Otherwise, a callback URL or token URL with another host, or with
 /// <c>http</c> instead of <c>https</c>, is rejected unless the request sets or removes each credential. Audited.
 /// </param>
-/// <param name="AllowDeepMerge">
+/// <param name="AllowLegacyExpressions">
 /// Set to true to restore an exported transformation or filter whose <c>merge()</c> gives another result than in standard
-/// JMESPath. Otherwise, such an expression is rejected unless the subscription already has it.
+/// JMESPath, or that nests parentheses more than 64 levels deep. Otherwise, such an expression is rejected unless the
+/// subscription already has it.
 /// </param>
 internal sealed record PutBody(
     string? CallbackUrl = null,
@@ -66,7 +67,7 @@ internal sealed record PutBody(
     IReadOnlyDictionary<string, string?>? EncryptedSecrets = null,
     bool? Pause = null,
     bool? KeepCredentials = null,
-    bool? AllowDeepMerge = null)
+    bool? AllowLegacyExpressions = null)
 {
     /// <summary>An import sends all settings at once. Once encrypted, they must still fit into a remoting frame.</summary>
     private const int MaxBytes = 160 * 1024;
@@ -78,7 +79,7 @@ internal sealed record PutBody(
     public static readonly string[] Fields =
     [
         .. SettingsTable.All.Select(setting => setting.Name), ExportedSecrets.Field, PauseField,
-        SettingsChange.KeepCredentialsField, SettingsChange.AllowDeepMergeField,
+        SettingsChange.KeepCredentialsField, SettingsChange.AllowLegacyExpressionsField,
     ];
 
     /// <summary>Reads the request for the subscription <paramref name="id"/>.</summary>
@@ -125,7 +126,8 @@ internal sealed record PutBody(
             _ when name == ExportedSecrets.Field => change with { EncryptedSecrets = ReadEncryptedSecrets(value) },
             _ when name == PauseField => change with { Pause = ReadFlag(value) },
             _ when name == SettingsChange.KeepCredentialsField => change with { KeepCredentials = ReadFlag(value) },
-            _ when name == SettingsChange.AllowDeepMergeField => change with { AllowDeepMerge = ReadFlag(value) },
+            _ when name == SettingsChange.AllowLegacyExpressionsField =>
+                change with { AllowLegacyExpressions = ReadFlag(value) },
             _ => throw new NotSupportedException($"There is no reader for {name}."),
         };
 

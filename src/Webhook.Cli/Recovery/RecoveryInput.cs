@@ -52,20 +52,12 @@ internal sealed record RecoveryInput(
         try
         {
             using var source = path == StandardInput ? Console.OpenStandardInput() : File.OpenRead(path);
-            using var bytes = new MemoryStream();
-            var buffer = new byte[64 * 1024];
-            while (source.Read(buffer) is > 0 and var count)
-            {
-                bytes.Write(buffer, 0, count);
-                if (bytes.Length > MaxFileBytes)
-                {
-                    throw new IOException($"The file is larger than {MaxFileBytes / 1024 / 1024} MiB.");
-                }
-            }
+            var bytes = LimitedInput.Read(source, MaxFileBytes)
+                ?? throw new IOException($"The file is larger than {MaxFileBytes / 1024 / 1024} MiB.");
 
             // A container without an attached input reads nothing, which must not pass for an empty list.
             return path != StandardInput || bytes.Length > 0
-                ? bytes.ToArray()
+                ? bytes
                 : throw new RecoveryException("Standard input is empty. Run a container with --interactive.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)

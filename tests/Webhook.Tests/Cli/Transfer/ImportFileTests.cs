@@ -41,6 +41,21 @@ public sealed class ImportFileTests
         Assert.Contains("CSV UTF-8", Assert.Single(file.Errors).Text, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_file_above_64_MiB_is_refused_before_it_is_parsed()
+    {
+        using var folder = new TempFolder();
+        await using (var file = File.Create(folder.File))
+        {
+            file.SetLength((64 * 1024 * 1024) + 1);
+        }
+
+        var (code, _, error) = await CommandRunner.RunAsync("subscription", "import", folder.File);
+
+        Assert.Equal(1, code);
+        Assert.Contains("larger than 64 MiB", error, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("", 1, "header")]
     [InlineData("a,https://example.com/a,hunter2", 1, "header")]

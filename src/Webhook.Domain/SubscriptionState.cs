@@ -54,6 +54,18 @@ public sealed record SubscriptionState
     public long? FollowUpsFrom { get; init; }
 
     /// <summary>
+    /// The dropped and erased events of the deduplication window, oldest removal first. A restore must not take them for
+    /// delivered events.
+    /// </summary>
+    public ImmutableList<Removal> Removals { get; init; } = [];
+
+    /// <summary>
+    /// <see cref="LastNumber"/> when the state was last restored from memory; 0 if it never was. The journal may lack the
+    /// acceptance or the delivery of events up to this number.
+    /// </summary>
+    public long RestoredNumber { get; init; }
+
+    /// <summary>
     /// Incremented when anything but a delivery changes the retry state. A failure from an earlier epoch is recorded but does not
     /// count.
     /// </summary>

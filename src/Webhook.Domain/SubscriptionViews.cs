@@ -45,6 +45,7 @@ public static class SubscriptionViews
         Latest = durable.LastRecord,
         FollowUps = durable.FollowUps.IsEmpty ? null : [.. durable.FollowUps],
         FollowUpsFrom = durable.FollowUpsFrom,
+        RestoredNumber = durable.RestoredNumber == 0 ? null : durable.RestoredNumber,
     };
 
     private static EventList Page(SubscriptionState durable, GetHeldEvents query)

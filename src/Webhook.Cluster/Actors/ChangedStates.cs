@@ -37,7 +37,9 @@ internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
     /// <summary>Keeps a state if it was changed recently and fits, and otherwise notes that it has left memory.</summary>
     public void Add(KeptState state)
     {
-        var bytes = HasExpired(state, state.StoppedAt) ? long.MaxValue : SizeOf(state.Snapshot.State);
+        var bytes = HasExpired(state, state.StoppedAt)
+            ? long.MaxValue
+            : SizeOf(state.Snapshot.State) + state.Snapshot.FormerIds.Bytes;
         // One large backlog must not displace thousands of small states.
         if (bytes > MaxBytes / 8)
         {

@@ -61,7 +61,7 @@ public sealed partial class LostRecords(Database database, KeyRing keys, TimePro
                 decision = Decide(await ReadAsync(connection, id, sequence));
                 if (MustWrite(decision))
                 {
-                    await WriteAsync(connection, id, known.WithoutLostFilteredEvents(decision.LastRecord), decision.LastRecord);
+                    await WriteAsync(connection, id, ResendRules.Prepare(known, decision.LastRecord), decision.LastRecord);
                 }
             });
             if (MustWrite(decision))

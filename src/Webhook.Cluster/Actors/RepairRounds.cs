@@ -56,8 +56,6 @@ internal sealed class RepairRounds
         }
     }
 
-    public int GetChecked(object actor) => _checked.GetValueOrDefault(actor);
-
     public void SetChecked(object actor, int round) => _checked[actor] = round;
 
     public void Remove(object actor) => _checked.TryRemove(actor, out _);

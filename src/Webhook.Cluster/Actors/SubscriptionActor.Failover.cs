@@ -31,9 +31,27 @@ public sealed partial class SubscriptionActor
     /// <summary>The round in which the latest database check started; null before the first check.</summary>
     private int? _checkRound;
 
+    /// <summary>A copy of this actor's entry in <see cref="Rounds"/>, which each event would otherwise have to look up.</summary>
+    private int _passedRound;
+
     protected override bool HasStateToRepair => _services.Stopped.FindState(_id) is { } kept && MayBeLost(kept);
 
     private RepairRounds Rounds => _services.Stopped.Rounds;
+
+    /// <summary>
+    /// Whether the event is a duplicate only by a window that a pending restore may shorten. Its resend must wait for the next
+    /// incarnation, because an outbox does not resend a duplicate again.
+    /// </summary>
+    private bool MustAwaitRestore(AcceptEvent accept) =>
+        _passedRound != Rounds.Current
+        && _machine.Ahead.Held.Find(accept.EventId) is null
+        && _machine.Ahead.Deduplication.Find(accept.EventId) is not null;
+
+    private void PassRound(int round)
+    {
+        _passedRound = round;
+        Rounds.SetChecked(this, round);
+    }
 
     private bool MayBeLost(KeptState kept) => !kept.WasVerified || kept.CheckedRound < Rounds.Current;
 
@@ -111,14 +129,14 @@ public sealed partial class SubscriptionActor
         DropSecretCache();
         if (wasRunning && _machine.NeedsDatabaseCheck)
         {
-            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, Rounds.GetChecked(this), _written);
+            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, _passedRound, _written);
         }
         else if (wasRunning)
         {
             _services.Stopped.Changed.Add(new KeptState(_id, _machine.Snapshot, _lineage, Now)
             {
                 WasVerified = true,
-                CheckedRound = Rounds.GetChecked(this),
+                CheckedRound = _passedRound,
                 Written = _written,
             });
         }
@@ -184,7 +202,7 @@ public sealed partial class SubscriptionActor
 
         Transition(LifecycleTrigger.Ready);
         _recoveredRecord = LastSequenceNr;
-        Rounds.SetChecked(this, _checkRound ?? Rounds.Current);
+        PassRound(_checkRound ?? Rounds.Current);
         _machine.Recovered(backoff, Now, Unloaded);
     }
 
@@ -220,7 +238,7 @@ public sealed partial class SubscriptionActor
         }
 
         // Register first, so that the node does not seem to have finished its repair while the state moves.
-        Rounds.SetChecked(this, _checkRound!.Value);
+        PassRound(_checkRound!.Value);
         // FailoverRepair may have finished with the state in the meantime.
         if (_services.Stopped.FindState(_id) is { } kept)
         {
@@ -253,6 +271,7 @@ public sealed partial class SubscriptionActor
         {
             case Repair.None:
                 _written = _written.Max(kept.Written);
+                _machine.TakeOver(kept.Snapshot);
                 _services.Stopped.Remove(kept);
                 break;
             case Repair.Restore:
@@ -299,7 +318,7 @@ public sealed partial class SubscriptionActor
         }
         else if (_machine.Durable.Generation == 0)
         {
-            Rounds.SetChecked(this, Rounds.Current);
+            PassRound(Rounds.Current);
         }
         else if (Lifecycle == Lifecycle.Running)
         {
@@ -366,7 +385,7 @@ public sealed partial class SubscriptionActor
 
     private void OnDatabaseHasState(Lifecycle check, SubscriptionState state, RepairDecision decision)
     {
-        Rounds.SetChecked(this, _checkRound!.Value);
+        PassRound(_checkRound!.Value);
         // An actor that goes on may still be stopped before the next failover is seen, and must then leave its state.
         // A check that began before the latest suspected loss may have read the former primary.
         if (check != Lifecycle.Checking && _checkRound == Rounds.Current)

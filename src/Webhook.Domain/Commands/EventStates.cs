@@ -1,6 +1,6 @@
 namespace Webhook.Domain.Commands;
 
-/// <summary>The states that only lookups and erasures of a learner report. <see cref="EventFilter"/> has the others.</summary>
+/// <summary>The states that events cannot be listed by. <see cref="EventFilter"/> has the others.</summary>
 internal static class EventStates
 {
     public const string Rejected = "rejected";
@@ -10,6 +10,6 @@ internal static class EventStates
     /// <summary>Accepted, but neither delivered nor held, as after a cancellation.</summary>
     public const string Removed = "removed";
 
-    /// <summary>Accepted, but the search could not establish what followed.</summary>
+    /// <summary>Accepted, but what followed could not be established.</summary>
     public const string Unknown = "unknown";
 }

@@ -304,6 +304,9 @@ public sealed record GenerationStart([property: JsonPropertyName("sequence")] lo
 
     /// <summary>See <see cref="SubscriptionState.FollowUpsFrom"/>.</summary>
     public long? FollowUpsFrom { get; init; }
+
+    /// <summary>See <see cref="SubscriptionState.RestoredNumber"/>; null if the state was never restored.</summary>
+    public long? RestoredNumber { get; init; }
 }
 
 /// <summary>Delivery attempts, newest first.</summary>

@@ -10,7 +10,7 @@ internal static class EventReasons
 
     public const string Removed =
         "Accepted, but no delivery is recorded and the event is no longer queued. This happens when a subscription is cancelled "
-            + "and then expires or is recreated empty.";
+            + "and then expires or is recreated empty, or when a database failover loses the record of the delivery.";
 
     public const string Unknown = "Accepted, but the search could not check what happened next. Open the event, or search again.";
 

@@ -25,6 +25,9 @@ public sealed class DeduplicationWindow
 
     public int Count => _end - _first;
 
+    /// <summary>The record that accepted the oldest id; null if the window is empty.</summary>
+    public long? FirstRecord => Count == 0 ? null : _log!.Slice(_first, 1)[0].PayloadRecord;
+
     /// <summary>The memory use, including the log's expired ids and spare capacity.</summary>
     public long Bytes => _log?.Bytes ?? 0;
 

@@ -51,6 +51,11 @@ public static class RetentionRules
             state = state with { Deduplication = window };
         }
 
+        if (ResendRules.CurrentRemovals(state) is var removals && removals.Count < state.Removals.Count)
+        {
+            state = state with { Removals = removals };
+        }
+
         if (state.Held.WithoutExcerpts(HasExpired) is var held && !ReferenceEquals(held, state.Held))
         {
             state = state with { Held = held };

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Tests.Actors;
 
@@ -73,6 +74,27 @@ public sealed class DatabaseCheckTests : ActorSpec
         AwaitMailbox(actor);
 
         Assert.True(Services.Stopped.IsRepairing);
+    }
+
+    [Fact]
+    public void A_delivered_event_is_no_duplicate_until_the_check_for_a_suspected_loss_has_ended()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        Posts.Next().Answer(200);
+        AwaitIdle(actor);
+        var check = new TaskCompletionSource<RepairDecision>();
+        Surroundings.OnRepair = _ => check.Task;
+        Services.Stopped.Rounds.Begin();
+        actor.Tell(DatabaseLostRecords.Instance);
+
+        actor.Tell(Event(1), TestActor);
+        Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
+
+        check.SetResult(new RepairDecision(Repair.None, LastRecord: 3));
+        AwaitAssert(() => Assert.False(Services.Stopped.IsRepairing));
+        actor.Tell(Event(1), TestActor);
+        ExpectMsg<Duplicate>();
     }
 
     [Fact]

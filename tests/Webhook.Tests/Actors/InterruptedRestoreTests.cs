@@ -7,7 +7,7 @@ using Webhook.Tests.Domain;
 
 namespace Webhook.Tests.Actors;
 
-/// <summary>A failed write stops an actor while its restore is running, so the next incarnation compares the same state.</summary>
+/// <summary>A failed write stops an actor during its restore, so the next incarnation compares the same state.</summary>
 public sealed class InterruptedRestoreTests
 {
     [Fact]

@@ -63,7 +63,9 @@ internal sealed record SnapshotHeader(
     long? LastNumber = null,
     long? Filtered = null,
     FilterResults? FilterResults = null,
-    OutageHistory? Outages = null)
+    OutageHistory? Outages = null,
+    IReadOnlyList<Removal>? Removals = null,
+    long? RestoredNumber = null)
 {
     public static (SnapshotHeader Header, ReadOnlyMemory<byte> Payload) Split(SubscriptionSnapshot snapshot)
     {
@@ -109,7 +111,9 @@ internal sealed record SnapshotHeader(
             LastNumber: state.LastNumber == 0 ? null : state.LastNumber,
             Filtered: state.Filtered == 0 ? null : state.Filtered,
             FilterResults: state.FilterResults,
-            Outages: state.Outages);
+            Outages: state.Outages,
+            Removals: state.Removals.IsEmpty ? null : state.Removals,
+            RestoredNumber: state.RestoredNumber == 0 ? null : state.RestoredNumber);
         return (header, payloads);
     }
 
@@ -153,6 +157,8 @@ internal sealed record SnapshotHeader(
             LastError = header.LastError,
             FailingSince = header.FailingSince,
             Outages = header.Outages,
+            Removals = [.. header.Removals ?? []],
+            RestoredNumber = header.RestoredNumber ?? 0,
             Notifications = header.News is { Waiting.IsDefault: false } news ? news : OperatorNotifications.None,
         };
         return new SubscriptionSnapshot(state, header.Discarded ?? []);

@@ -79,9 +79,12 @@ internal sealed record DeliveryStatement(string Subscription, IAsyncEnumerable<S
 
 /// <summary>One event in a delivery statement.</summary>
 /// <param name="Number">The event's sequence number, sent as <c>webhook-sequence</c>.</param>
-/// <param name="EventId">The event id; null if the event was removed or erased.</param>
+/// <param name="EventId">The event id; null if the event was removed or erased, or if its record was lost.</param>
 /// <param name="AcceptedAt">When the event was accepted, in UTC; null if unknown.</param>
 /// <param name="DeliveredAt">When the event was first delivered, in UTC; null if it was not.</param>
-/// <param name="State"><c>delivered</c>, <c>undelivered</c>, <c>parked</c> or <c>removed</c>.</param>
+/// <param name="State">
+/// <c>delivered</c>, <c>undelivered</c>, <c>parked</c>, <c>filtered</c>, <c>removed</c>, or <c>unknown</c> if a database failover
+/// has lost the outcome.
+/// </param>
 internal sealed record StatementEvent(
     long Number, string? EventId, DateTimeOffset? AcceptedAt, DateTimeOffset? DeliveredAt, string State);

@@ -71,7 +71,7 @@ public class FilterTests
         var highest = _state.LastRecord;
         Accept("out-2");
         Accept("in-3");
-        _state = new SubscriptionSnapshot(_state, []).WithoutLostFilteredEvents(highest).State;
+        _state = ResendRules.Prepare(new SubscriptionSnapshot(_state, []), highest).State;
         Assert.IsType<Duplicate>(Accept("out-1"));
         Assert.IsType<Accepted>(Accept("out-2"));
         Assert.IsType<Duplicate>(Accept("in-3"));

@@ -95,6 +95,18 @@ internal sealed class SimulatedJournal : IDisposable
     /// <summary>Discards what a cancelled subscription holds, once its retention has ended.</summary>
     public void Expire() => State = RetentionRules.Expire(State, Now - Policy.Retention, Now);
 
+    /// <summary>Loses the records after <paramref name="highest"/>, and restores the state as a node does.</summary>
+    public async Task FailOverAsync(long highest)
+    {
+        await DeleteRecordsAsync(highest + 1, long.MaxValue);
+        var restored = ResendRules.Prepare(new SubscriptionSnapshot(State, []), highest);
+        State = restored.State;
+        foreach (var (position, record) in restored.RecordsAfter(highest, Now))
+        {
+            Store(position, record);
+        }
+    }
+
     public Task DeleteDiscardedAsync() => PruneAsync(writtenBefore: null);
 
     public Task SweepAsync() => PruneAsync(Now - Policy.Retention - RetentionRules.LateAfter);

@@ -31,7 +31,7 @@ public sealed class StatementScanTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Events_lost_in_a_failover_are_removed_in_exactly_one_statement()
+    public async Task Events_lost_in_a_failover_are_unknown_in_exactly_one_statement()
     {
         for (var day = 1; day <= 5; day++)
         {
@@ -41,21 +41,33 @@ public sealed class StatementScanTests : IAsyncLifetime, IDisposable
             _journal.Deliver(_journal.Accept(1));
             if (day % 2 == 1)
             {
-                await _journal.DeleteRecordsAsync(highest + 1, long.MaxValue);
-                foreach (var (position, record) in new SubscriptionSnapshot(_journal.State, []).RecordsAfter(highest, _journal.Now))
-                {
-                    _journal.Store(position, record);
-                }
+                await _journal.FailOverAsync(highest);
             }
         }
 
         for (var sweeps = 0; sweeps < 2; sweeps++)
         {
-            Assert.Equal(["1 removed", "2 delivered", "3 removed"], await ReadAsync(0, 14));
-            Assert.Equal(["4 delivered", "5 removed"], await ReadAsync(14, 30));
+            Assert.Equal(["1 unknown", "2 delivered", "3 unknown"], await ReadAsync(0, 14));
+            Assert.Equal(["4 delivered", "5 unknown"], await ReadAsync(14, 30));
             _journal.Now = Day(30);
             await _journal.SweepAsync();
         }
+    }
+
+    [Fact]
+    public async Task An_event_whose_delivery_was_lost_in_a_failover_is_unknown_but_a_dropped_one_is_removed()
+    {
+        _journal.Now = Day(1);
+        var dropped = _journal.Accept(1).Single();
+        _journal.Write(new EventDropped(dropped.EventId, _journal.Now));
+        await _journal.DeleteDiscardedAsync();
+        var delivered = _journal.Accept(1);
+        var highest = _journal.State.LastRecord;
+        _journal.Deliver(delivered);
+
+        await _journal.FailOverAsync(highest);
+
+        Assert.Equal(["1 removed", "2 unknown"], await ReadAsync(0, 2));
     }
 
     [Fact]

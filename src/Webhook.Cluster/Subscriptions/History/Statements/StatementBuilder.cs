@@ -79,7 +79,7 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
 
     /// <summary>
     /// Returns the lines that <see cref="Add"/> has not completed: <c>undelivered</c> or <c>parked</c> if the subscription
-    /// still has the event, and otherwise <c>removed</c>.
+    /// still has the event, and otherwise <c>removed</c> or <c>unknown</c>.
     /// </summary>
     public List<StatementLine> RemainingLines()
     {
@@ -105,6 +105,9 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
         { Outcome: { } outcome } ended => new StatementLine(ended, outcome),
         // The event was accepted or delivered while the delivery statement was being read, so report it as undelivered.
         { EventId.Length: > 0 } queued when number > scope.CompleteUntil => new StatementLine(queued, EventFilter.Undelivered),
+        // A dropped or erased event leaves a tombstone without an id, so these records were lost in a failover.
+        { EventId.Length: > 0 } accepted when number <= scope.Start.RestoredNumber => new(accepted, EventStates.Unknown),
+        null when number <= scope.Start.RestoredNumber => new(new EventSummary(number, ""), EventStates.Unknown),
         _ => new StatementLine(new EventSummary(number, ""), StatementLine.Removed),
     };
 

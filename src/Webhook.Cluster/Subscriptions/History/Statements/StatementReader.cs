@@ -82,9 +82,12 @@ public sealed class StatementReader(JournalReader journal, SubscriptionClient cl
 
 /// <summary>One event in a delivery statement.</summary>
 /// <param name="Event">The sequence number, id and times.</param>
-/// <param name="State"><c>delivered</c>, <c>undelivered</c>, <c>parked</c>, <c>filtered</c> or <see cref="Removed"/>.</param>
+/// <param name="State">
+/// <c>delivered</c>, <c>undelivered</c>, <c>parked</c>, <c>filtered</c>, <see cref="Removed"/>, or <c>unknown</c> if a database
+/// failover has lost the outcome.
+/// </param>
 public sealed record StatementLine(EventSummary Event, string State)
 {
-    /// <summary>Dropped, erased, expired after a cancellation, or lost in a database failover.</summary>
+    /// <summary>Dropped, erased, or expired after a cancellation.</summary>
     public const string Removed = "removed";
 }

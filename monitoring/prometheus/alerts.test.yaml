@@ -205,16 +205,41 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'webhook_database_records_lost_since_seconds{instance="a"}', values: '0x2 1772366402x2' }
-      - { series: 'webhook_database_records_lost_since_seconds{instance="b"}', values: '0x2 1772366400x2' }
-      - { series: 'webhook_database_records_lost_since_seconds{instance="restarted"}', values: '0x5' }
+      # Only nodes older than 0.21.0 have found the loss.
+      - { series: 'webhook_database_records_lost_since_seconds{instance="a"}', values: '0x2 1772366402x4' }
+      - { series: 'webhook_database_records_lost_since_seconds{instance="b"}', values: '0x2 1772366400x4' }
+      - { series: 'webhook_database_records_lost_since_seconds{instance="restarted"}', values: '0x7' }
     alert_rule_test:
       - { eval_time: 2m, alertname: WebhookDatabaseLostRecords, exp_alerts: [] }
-      - eval_time: 3m
+      - eval_time: 5m
         alertname: WebhookDatabaseLostRecords
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: 'The database has gone back in time. Records written since 2026-03-01 12:00:00 +0000 UTC may be lost. Repeat erasures and link revocations before you resend events.', runbook: docs/monitoring.md#webhookdatabaselostrecords }
+            exp_annotations: { summary: "The database's loss since 2026-03-01 12:00:00 +0000 UTC is incomplete. Events may be missing, and so may changes: the overview names the nodes.", runbook: docs/monitoring.md#webhookdatabaselostrecords }
+
+  - interval: 1m
+    input_series:
+      # The first loss is repaired within a minute. The second lacks events, and one node lacks proof for the third.
+      - { series: 'webhook_database_records_lost_since_seconds{instance="a"}', values: '1772366400x9' }
+      - { series: 'webhook_database_loss{instance="a",since="s1",until="u1"}', values: '2 0x8' }
+      - { series: 'webhook_database_loss{instance="a",since="s2",until="u2"}', values: '_x5 2 1x3' }
+      - { series: 'webhook_database_loss{instance="a",since="s3",until="u3"}', values: '_x5 2 0x3' }
+      - { series: 'webhook_database_loss{instance="b",since="s3",until="u3"}', values: '_x5 2x4' }
+    alert_rule_test:
+      - { eval_time: 0m, alertname: WebhookDatabaseLossRepaired, exp_alerts: [] }
+      - { eval_time: 4m, alertname: WebhookDatabaseLostRecords, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: WebhookDatabaseLossRepaired
+        exp_alerts:
+          - exp_labels: { severity: warning, since: s1, until: u1 }
+            exp_annotations: { summary: "The database's loss from s1 to u1 is repaired.", runbook: docs/monitoring.md#webhookdatabaselossrepaired }
+      - eval_time: 8m
+        alertname: WebhookDatabaseLostRecords
+        exp_alerts:
+          - exp_labels: { severity: critical, since: s2, until: u2 }
+            exp_annotations: { summary: "The database's loss from s2 to u2 is incomplete. Events may be missing.", runbook: docs/monitoring.md#webhookdatabaselostrecords }
+          - exp_labels: { severity: critical, since: s3, until: u3 }
+            exp_annotations: { summary: "The database's loss from s3 to u3 is incomplete. Events may be missing, and so may changes: the overview names the nodes.", runbook: docs/monitoring.md#webhookdatabaselostrecords }
 
   - interval: 1m
     input_series:

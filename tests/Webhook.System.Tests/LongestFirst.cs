@@ -35,7 +35,7 @@ internal sealed class LongestFirst(
     /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>
     private static readonly string[] Longest =
     [
-        nameof(Browsers), nameof(Clustering.DatabaseFailoverTests),
+        nameof(Browsers), nameof(Clustering.LaggingStandbyTests), nameof(Clustering.DatabaseFailoverTests),
         nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Actors.ShardingMonitorTests),
         nameof(Messages.BurstTests), nameof(Security.RedactionTests), nameof(Subscriptions.History.StatementPropertyTests),
         nameof(Released.ReleasedDatabaseTests), nameof(Outbox.ClusterDataLossTests), nameof(Documentation.AgedInstallationTests),

@@ -312,7 +312,8 @@ public sealed partial class SubscriptionActor
     /// <summary>Checks the database now, or soon if a running check may have read it too early.</summary>
     private void RequestDatabaseCheck(LifecycleTrigger reason)
     {
-        if (Lifecycle.IsChecking())
+        // A shard can ignore a passivation, and the actor then keeps running.
+        if (Lifecycle.IsChecking() || Lifecycle == Lifecycle.Passivating)
         {
             RepeatCheckLater(reason);
         }

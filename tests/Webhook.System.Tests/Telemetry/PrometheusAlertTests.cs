@@ -69,7 +69,9 @@ public sealed partial class PrometheusAlertTests
             async () => (metrics = await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative)))
                 .Contains("\nwebhook_retention_sweep_age_seconds", StringComparison.Ordinal),
             "the retention gauge is reported");
-        Assert.All(MetricNames(Rules).Concat(MetricNames(DashboardQueries())), name => Assert.Matches($@"(?m)^{name}[{{ ]", metrics));
+        // The gauge of losses has a series only after a loss, and LaggingStandbyTests reads it.
+        var names = MetricNames(Rules).Concat(MetricNames(DashboardQueries())).Except(["webhook_database_loss"]);
+        Assert.All(names, name => Assert.Matches($@"(?m)^{name}[{{ ]", metrics));
     }
 
     private static async Task SendAsync(NodeProcess node, string eventId)

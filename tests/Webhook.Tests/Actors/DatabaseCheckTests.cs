@@ -98,6 +98,21 @@ public sealed class DatabaseCheckTests : ActorSpec
     }
 
     [Fact]
+    public void An_actor_whose_passivation_was_ignored_makes_up_for_the_check_that_it_missed()
+    {
+        var actor = StartSubscription();
+        ExpectSleep();
+        Services.Stopped.Rounds.Begin();
+        actor.Tell(DatabaseLostRecords.Instance);
+        actor.Tell(new Rerouted(new GetSubscription(Id)), TestActor);
+        ExpectMsg<SubscriptionView>();
+
+        Time.Advance(TimeSpan.FromSeconds(5));
+
+        AwaitAssert(() => Assert.False(Services.Stopped.IsRepairing));
+    }
+
+    [Fact]
     public void The_end_of_a_former_instances_payload_deletion_does_not_restart_the_actor()
     {
         var actor = StartSubscription();

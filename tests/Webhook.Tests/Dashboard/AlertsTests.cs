@@ -226,7 +226,22 @@ public sealed class AlertsTests
         var alert = Assert.Single(In(Overview(Normal, report, Member(Second))));
         Assert.Equal(Severity.Error, alert.Severity);
         Assert.Contains("2026-03-01 12:00:07 UTC", alert.Text, StringComparison.Ordinal);
-        Assert.Matches("erasures.*revocations.*resend", alert.Text);
+        Assert.Contains("incomplete", alert.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Each_loss_has_one_alert_with_the_worst_result_that_a_node_reports()
+    {
+        var noon = new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
+        var repaired = new LossResult(noon, noon.AddMinutes(1)) { Missing = Missing.Nothing, IsFinal = true };
+        var incomplete = new LossResult(noon.AddSeconds(1), noon.AddMinutes(1)) { Nodes = ["node-3:4053"], IsFinal = true };
+        var later = repaired with { Since = noon.AddHours(1), Until = noon.AddHours(2) };
+
+        var alerts = In(Overview(Normal, Healthy with { Losses = [repaired, incomplete, later] }, Member(Second)));
+
+        Assert.Equal([Severity.Error, Severity.Warning], alerts.Select(alert => alert.Severity));
+        Assert.Matches("12:00:00 UTC.*12:01:00 UTC.*incomplete.*node-3:4053", alerts[0].Text);
+        Assert.Matches("13:00:00 UTC.*repaired", alerts[1].Text);
     }
 
     [Fact]

@@ -5,12 +5,27 @@ namespace Webhook.Cluster.Clustering;
 /// <summary>What this node's last confirmed heartbeat wrote and saw. Nodes compare that to prove that nothing is lost.</summary>
 internal sealed class HeartbeatEvidence
 {
+    /// <summary>Covers a heartbeat's duration and the whole seconds of MySQL's clock.</summary>
+    private static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(2);
+
     private volatile ConfirmedHeartbeat? _latest;
+    private long _firstSeenAt;
+
+    /// <summary>How far the database's clock has ever been ahead of this node's, in milliseconds.</summary>
+    private long _maxClockLead;
     private ServerIdentity? _server;
     private CancellationToken _hostReplaced;
 
     /// <summary>Null before the first heartbeat, and from reaching another server until a heartbeat commits there.</summary>
     public ConfirmedHeartbeat? Latest => _hostReplaced.IsCancellationRequested ? null : _latest;
+
+    /// <summary>The time of the first heartbeat; null before it.</summary>
+    public DateTimeOffset? First =>
+        Volatile.Read(ref _firstSeenAt) is > 0 and var first ? DateTimeOffset.FromUnixTimeMilliseconds(first) : null;
+
+    /// <summary>The latest time that the database's clock can have shown at <paramref name="time"/> by this node's.</summary>
+    public DateTimeOffset ToDatabaseTime(DateTimeOffset time) =>
+        time + ClockMargin + TimeSpan.FromMilliseconds(Volatile.Read(ref _maxClockLead));
 
     /// <summary>
     /// Call this before a heartbeat commits. Returns whether the server has changed. Records that were written after the last
@@ -33,6 +48,8 @@ internal sealed class HeartbeatEvidence
 
     public void Confirmed(string process, long seenAt, ServerIdentity server, IEnumerable<MemberHeartbeat> rows)
     {
+        Interlocked.CompareExchange(ref _firstSeenAt, seenAt, 0);
+        Volatile.Write(ref _maxClockLead, Math.Max(_maxClockLead, seenAt - DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()));
         var seen = rows.Where(row => row.Process is not null).DistinctBy(row => row.Process);
         _latest = new ConfirmedHeartbeat(process, seenAt, server, seen.ToDictionary(row => row.Process!, row => row.SeenAt));
     }

@@ -63,16 +63,37 @@ internal static class Alerts
         }
     }
 
-    private static IEnumerable<Alert> ForNodes(OverviewData overview)
+    private static IEnumerable<Alert> ForLosses(IReadOnlyList<NodeReport> reports)
     {
-        if (overview.Reports.Values.Min(report => report?.RecordsLostSince) is { } since)
+        var losses = reports.SelectMany(report => report.Losses ?? []).ToList();
+        // compat: 0.20
+        if (losses.Count == 0 && reports.Min(report => report.RecordsLostSince) is { } since)
         {
             yield return new Alert(
                 "lost records", Severity.Error,
-                $"The database has gone back in time, so records written since {since.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC may "
-                    + "be lost. First repeat the erasures since then, and then link revocations and other changes. Then have "
-                    + "senders resend their events, except those of erased learners. See WebhookDatabaseLostRecords in "
-                    + "docs/monitoring.md.");
+                $"The database's loss since {FormatSecond(since)} is incomplete. "
+                    + LossRules.Explain(new LossResult(since, since) { IsFinal = true }));
+        }
+
+        foreach (var same in losses.GroupBy(loss => LossRules.Align(loss, losses)))
+        {
+            var worst = same.MaxBy(loss => (loss.Missing, loss.IsFinal))!;
+            var isRepaired = worst.Missing == Missing.Nothing;
+            var result = isRepaired ? "repaired" : "incomplete";
+            yield return new Alert(
+                $"lost records {same.Key.Since:O} {same.Key.Until:O}", isRepaired ? Severity.Warning : Severity.Error,
+                $"The database's loss from {FormatSecond(same.Key.Since)} to {FormatSecond(same.Key.Until)} is {result}. "
+                    + LossRules.Explain(worst));
+        }
+
+        static string FormatSecond(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC";
+    }
+
+    private static IEnumerable<Alert> ForNodes(OverviewData overview)
+    {
+        foreach (var alert in ForLosses([.. overview.Reports.Values.OfType<NodeReport>()]))
+        {
+            yield return alert;
         }
 
         foreach (var member in overview.Cluster.Members)

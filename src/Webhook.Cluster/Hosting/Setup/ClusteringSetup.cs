@@ -4,6 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
+using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Sweeps;
 using Webhook.Persistence;
@@ -44,7 +45,7 @@ internal static class ClusteringSetup
             .AddSingleton<NodeShutdown>()
             .AddSingleton<ISweepGate, MemberSweepGate>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
-                s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
+                s, () => s.GetRequiredService<SubscriptionListWriter>().Lag, () => GetLocalRepair(s)))
             .AddSingleton<ClusterReports>()
             .AddSingleton<ReportCoverage>()
             .AddSingleton(s =>
@@ -62,5 +63,15 @@ internal static class ClusteringSetup
         services
             .AddHostedService(s => s.GetRequiredService<ClusterJoinService>())
             .AddHostedService(s => s.GetRequiredService<ShardingMonitor>())
+            .AddHostedService<LossAssessor>()
             .AddHostedService<GracefulLeaveService>();
+
+    private static LocalRepair GetLocalRepair(IServiceProvider services)
+    {
+        var stopped = services.GetRequiredService<StoppedActors>();
+        var changes = services.GetRequiredService<ConfirmedChanges>().Status;
+        // A state that leaves memory between these two reads is unchecked in the first, and unrepairable in the second.
+        var isRepairing = stopped.IsRepairing || changes.IsRepeating;
+        return new LocalRepair(isRepairing, stopped.Rounds.Unrepairable.Max(new(default, changes.ForgottenUntil ?? default)));
+    }
 }

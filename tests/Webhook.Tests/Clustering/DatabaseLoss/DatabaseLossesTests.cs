@@ -29,13 +29,23 @@ public sealed class DatabaseLossesTests
     }
 
     [Fact]
-    public void The_error_says_to_repeat_erasures_and_revocations_before_a_resend()
+    public void Each_loss_has_its_own_series_which_is_incomplete_until_it_is_assessed()
     {
-        var log = new FakeLogger<DatabaseLosses>();
-        var losses = new DatabaseLosses(new Measured().Meters, new FakeTimeProvider(), log);
+        var noon = new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
+        var (meters, clock) = (new Measured().Meters, new FakeTimeProvider(noon));
+        var losses = new DatabaseLosses(meters, clock, new FakeLogger<DatabaseLosses>());
+        using var gauge = new MetricCollector<int>(meters, WebhookMeter.Name, "webhook.database.loss");
 
-        losses.Report(new DatabaseLoss(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch, IsExact: true));
+        losses.Report(new DatabaseLoss(noon.AddMinutes(-1), noon, IsExact: true));
+        losses.Update(losses.Results[0], losses.Results[0] with { Missing = Missing.Nothing, IsFinal = true });
+        clock.Advance(TimeSpan.FromHours(1));
+        losses.Report(new DatabaseLoss(noon.AddMinutes(30), noon.AddMinutes(59), IsExact: true));
+        gauge.RecordObservableInstruments();
 
-        Assert.Matches(@"erasures.*revocations.*\bresend\b.*WebhookDatabaseLostRecords", log.LatestRecord.Message);
+        Assert.Equal(
+            ["2026-03-01T11:59:00Z 2026-03-01T12:00:00Z 0", "2026-03-01T12:30:00Z 2026-03-01T13:00:00Z 2"],
+            gauge.GetMeasurementSnapshot().Select(m => $"{m.Tags["since"]} {m.Tags["until"]} {m.Value}"));
+        clock.Advance(TimeSpan.FromHours(23));
+        Assert.Single(losses.Results);
     }
 }

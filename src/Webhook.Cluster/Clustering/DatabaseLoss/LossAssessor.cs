@@ -1,0 +1,99 @@
+using Akka.Actor;
+using Webhook.Cluster.Sweeps;
+
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>Asks all members about each loss that this node has found, until they have finished, and logs the result.</summary>
+internal sealed partial class LossAssessor(
+    DatabaseLosses losses, HeartbeatEvidence evidence, PeerTracker tracker, NodeState self, ActorSystem system,
+    TimeProvider clock, ILogger<LossAssessor> log) : SweepService(Interval, clock)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a repair may take before it is logged as incomplete. The alert waits as long.</summary>
+    private static readonly TimeSpan StuckAfter = TimeSpan.FromMinutes(2);
+
+    /// <summary>One of this node's heartbeats since the latest loss; null until there is one.</summary>
+    private ConfirmedHeartbeat? _reference;
+
+    /// <summary>The timestamp since which a repair has been unfinished; null if none is.</summary>
+    private long? _openSince;
+
+    private bool _hasLoggedStuck;
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        losses.Suspected += () => Volatile.Write(ref _reference, null);
+        return base.StartAsync(cancellationToken);
+    }
+
+    public override async Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        var open = losses.Results.Where(loss => !loss.IsFinal).ToList();
+        if (open.Count == 0)
+        {
+            _openSince = null;
+            _hasLoggedStuck = false;
+            return;
+        }
+
+        if (Volatile.Read(ref _reference) is { } reference)
+        {
+            var members = await AskMembersAsync(cancellationToken);
+            open.ForEach(loss => Update(loss, LossRules.Assess(loss, reference, members)));
+        }
+        else
+        {
+            Volatile.Write(ref _reference, evidence.Latest);
+        }
+
+        _openSince ??= Clock.GetTimestamp();
+        var isOverdue = Clock.GetElapsedTime(_openSince.Value) >= StuckAfter;
+        if (isOverdue && !_hasLoggedStuck && losses.Results is [.., { IsFinal: false } stuck])
+        {
+            _hasLoggedStuck = true;
+            Log(stuck);
+        }
+    }
+
+    private async Task<IReadOnlyList<(MemberId Id, NodeReport? Report)>> AskMembersAsync(CancellationToken cancellationToken)
+    {
+        var peers = await Task.WhenAll(tracker.History.Current.Select(
+            async peer => (peer, await ClusterReports.AskAsync(system, peer.Address, cancellationToken))));
+        // This node's report comes last, so that it names a member that was removed meanwhile.
+        return [.. peers, (MemberId.From(Akka.Cluster.Cluster.Get(system).SelfUniqueAddress), self.Report())];
+    }
+
+    private void Update(LossResult former, LossResult result)
+    {
+        losses.Update(former, result);
+        if (result.IsFinal)
+        {
+            Log(result);
+        }
+    }
+
+    private void Log(LossResult loss)
+    {
+        var since = DatabaseLosses.Format(loss.Since);
+        var until = DatabaseLosses.Format(loss.Until);
+        var explanation = LossRules.Explain(loss);
+        if (loss.Missing == Missing.Nothing)
+        {
+            LogRepaired(since, until, explanation);
+        }
+        else
+        {
+            LogIncomplete(since, until, explanation);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Failed to ask the members about the database's loss; will retry: {Fault}")]
+    protected override partial void LogFailure(string fault);
+
+    [LoggerMessage(LogLevel.Warning, "The database's loss from {Since} to {Until} is repaired. {Explanation}")]
+    private partial void LogRepaired(string since, string until, string explanation);
+
+    [LoggerMessage(LogLevel.Error, "The database's loss from {Since} to {Until} is incomplete. {Explanation}")]
+    private partial void LogIncomplete(string since, string until, string explanation);
+}

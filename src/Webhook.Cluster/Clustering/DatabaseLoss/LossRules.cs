@@ -1,0 +1,78 @@
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>Decides what may still be missing after a loss. Whatever lacks proof counts as missing.</summary>
+internal static class LossRules
+{
+    /// <summary>Stands for the members that no running node has seen, because all running nodes joined later.</summary>
+    public const string UnknownNodes = "every node that has stopped since";
+
+    /// <summary>Assesses a loss from the members' reports.</summary>
+    /// <param name="loss">The loss as this node knows it.</param>
+    /// <param name="reference">A heartbeat that this node wrote after the loss. A member that has seen it is repairing.</param>
+    /// <param name="members">Every member including this node, with its report; null if it did not reply.</param>
+    public static LossResult Assess(
+        LossResult loss, ConfirmedHeartbeat reference, IReadOnlyList<(MemberId Id, NodeReport? Report)> members)
+    {
+        var (since, until) = Align(loss, members.SelectMany(member => member.Report?.Losses ?? []));
+        var nodes = new SortedSet<string>(StringComparer.Ordinal);
+        var isFinal = true;
+        var mayLackEvents = false;
+        var hasWitness = false;
+        foreach (var (id, report) in members)
+        {
+            if (report?.Repair is not { } repair)
+            {
+                // An older node replies, but will never prove anything.
+                isFinal &= report is not null;
+                nodes.Add(HostPort(id.Address));
+                continue;
+            }
+
+            var hasFinished = repair.Uid == id.Uid && report.LastHeartbeat?.HasSeen(reference) == true && !repair.IsRepairing;
+            if (!hasFinished || repair.ForgottenChange >= since)
+            {
+                nodes.Add(HostPort(id.Address));
+            }
+
+            nodes.UnionWith(repair.FormerMembers.Where(former => former.Value >= since).Select(former => HostPort(former.Key)));
+            isFinal &= hasFinished;
+            mayLackEvents |= repair.ForgottenWrite >= since;
+            hasWitness |= repair.MemberSince < since;
+        }
+
+        List<string> named = hasWitness ? [.. nodes] : [.. nodes, UnknownNodes];
+        var missing = mayLackEvents ? Missing.Events : Missing.Nothing;
+        return new LossResult(since, until)
+        {
+            Missing = named.Count > 0 ? Missing.Changes : missing,
+            Nodes = named,
+            IsFinal = isFinal,
+        };
+    }
+
+    /// <summary>Widens a period to those that overlap it. Each node dates a loss by its own heartbeats.</summary>
+    public static (DateTimeOffset Since, DateTimeOffset Until) Align(LossResult loss, IEnumerable<LossResult> others)
+    {
+        List<LossResult> same = [loss, .. others.Where(other => other.Since <= loss.Until && loss.Since <= other.Until)];
+        return (same.Min(other => other.Since), same.Max(other => other.Until));
+    }
+
+    /// <summary>Says what may be missing and what to do, for the log and the overview.</summary>
+    public static string Explain(LossResult loss)
+    {
+        const string Resend = "Outboxes resend their events, and other senders must resend theirs.";
+        const string Manual = "See WebhookDatabaseLostRecords in docs/monitoring.md.";
+        var nodes = loss.Nodes.Count == 0 ? "all nodes" : string.Join(", ", loss.Nodes);
+        var changes =
+            $"Events may be missing, and so may changes that were made through these nodes or to their subscriptions: {nodes}.";
+        return loss switch
+        {
+            { Missing: Missing.Nothing } => "The nodes have written everything again, so there is nothing to do.",
+            { Missing: Missing.Events } => $"Events may be missing, but no changes. {Resend} {Manual}",
+            { IsFinal: false } => $"The repair has not finished, so keep the nodes running. {changes} {Manual}",
+            _ => $"{changes} {Resend} {Manual}",
+        };
+    }
+
+    private static string HostPort(string address) => address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..];
+}

@@ -14,6 +14,8 @@ namespace Webhook.Cluster.Actors;
 /// </remarks>
 internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
 {
+    private const int BytesPerFormerPayload = 64;
+
     /// <summary>The estimated size of a state's objects, and of each of its recent attempts.</summary>
     private const int OverheadBytes = 1_024;
 
@@ -39,7 +41,8 @@ internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
     {
         var bytes = HasExpired(state, state.StoppedAt)
             ? long.MaxValue
-            : SizeOf(state.Snapshot.State) + state.Snapshot.FormerIds.Bytes;
+            : SizeOf(state.Snapshot.State) + state.Snapshot.FormerIds.Bytes
+                + (state.Snapshot.FormerPayloads.Count * BytesPerFormerPayload);
         // One large backlog must not displace thousands of small states.
         if (bytes > MaxBytes / 8)
         {

@@ -25,7 +25,8 @@ internal static class ResendRules
 
         // The failover has brought back the payloads whose removal it lost.
         var returned = state.Removals.Where(removal => removal.Record > highest).Select(removal => removal.Payload);
-        return new SubscriptionSnapshot(restored, [.. known.Discarded.Union(returned)]);
+        var former = state.CreationRecord > highest ? known.FormerPayloads : [];
+        return new SubscriptionSnapshot(restored, [.. known.Discarded.Union(returned).Union(former)]);
     }
 
     /// <summary>The state's removals after a drop or an erasure.</summary>

@@ -149,6 +149,7 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
         Assert.Equal(0, await CountContactHashesAsync());
         Assert.NotEqual(0, await Get<LinkRevocations>().ReadAsync(Id));
         Assert.Null((await GetViewAsync()).ContactEmail);
+        await Eventually.TrueAsync(async () => await CountRowsWithAsync("Sampleson") == 0, "the payload is deleted again");
     }
 
     private Task<JsonElement> SetContactAsync(string email) =>
@@ -167,6 +168,9 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
     }
 
     private Task<long> CountContactHashesAsync() => CountAsync("webhook_contacts WHERE confirmed || declined <> ''");
+
+    private Task<long> CountRowsWithAsync(string text) => CountAsync(
+        $"(SELECT message AS data FROM journal UNION SELECT snapshot FROM snapshot) WHERE instr(data, CAST('{text}' AS BLOB))");
 
     private Task<long> CountAsync(string rows) =>
         Get<Database>().ReadAsync(connection => connection.ExecuteAsync<long>($"SELECT count(*) FROM {rows}"));

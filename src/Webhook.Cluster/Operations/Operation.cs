@@ -38,7 +38,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation CreateLink = new("new link", Policies.Operate);
     public static readonly Operation RevokeLinks = new(AuditNames.RevokeLinks, Policies.Operate) { AllowsCancelled = true };
     public static readonly Operation SendVerificationEmail = new("send verification email", Policies.ChangeOwn);
-    public static readonly Operation VerifyContact = new("verify contact", Policies.Operate);
+    public static readonly Operation VerifyContact = new(AuditNames.VerifyContact, Policies.Operate);
     public static readonly Operation ConfirmContact = VerifyContact with { Policy = Policies.ChangeOwn, AllowsCancelled = true };
 
     public static readonly Operation Bulk = new("all", Policies.Operate);

@@ -223,10 +223,8 @@ public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<Confirm
         static DateTimeOffset? Later(DateTimeOffset? known, DateTimeOffset time) => known > time ? known : time;
     }
 
-    protected override void LogFailure(string fault) => LogNotRepeated();
-
-    [LoggerMessage(LogLevel.Warning, "Failed to repeat recent changes that the database may have lost; will retry")]
-    private partial void LogNotRepeated();
+    [LoggerMessage(LogLevel.Warning, "Failed to repeat recent changes that the database may have lost; will retry: {Fault}")]
+    protected override partial void LogFailure(string fault);
 
     [LoggerMessage(LogLevel.Information, "Repeated this node's recent changes, in case the database had lost them")]
     private partial void LogRepeated();

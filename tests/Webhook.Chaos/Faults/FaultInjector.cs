@@ -90,7 +90,9 @@ internal sealed class FaultInjector(
             progress.Log($"Checked {changes.Count} changes that nodes confirmed during the failover");
         }
 
-        var noChanges = fault.Kind == FaultKind.AsyncFailover && changes.Count == 0 ? "No change was confirmed during the lag." : null;
+        var noChanges = fault.Kind == FaultKind.AsyncFailover && changes.Count == 0
+            ? "No change was confirmed during the lag."
+            : null;
         var noSurvivor = fault.Kind == FaultKind.KillMajority && survivors.Count == 0 ? "The remaining node exited instead of taking over." : null;
         record = record with
         {

@@ -14,13 +14,6 @@ public sealed class HasSystemTestsAttribute : Attribute;
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SystemTestAttribute : Attribute;
 
-/// <summary>Marks a test that exists only in runs that set an environment variable. Skipping it would fail other runs.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-public sealed class OnlyWithVariableAttribute(string name) : Attribute
-{
-    public string Name => name;
-}
-
 /// <summary>Finds a project's tests, including its part of each class with <see cref="HasSystemTestsAttribute"/>.</summary>
 internal sealed class TestDiscoverer(IAssemblyInfo assembly, ISourceInformationProvider sources, IMessageSink diagnostics, bool isSystemProject)
     : XunitTestFrameworkDiscoverer(assembly, sources, diagnostics)
@@ -28,19 +21,10 @@ internal sealed class TestDiscoverer(IAssemblyInfo assembly, ISourceInformationP
     protected override bool FindTestsForMethod(
         ITestMethod testMethod, bool includeSourceInformation, IMessageBus messageBus, ITestFrameworkDiscoveryOptions discoveryOptions)
     {
-        if (LacksVariable(testMethod))
-        {
-            return true;
-        }
-
         var isShared = testMethod.TestClass.Class.GetCustomAttributes(typeof(HasSystemTestsAttribute)).Any();
         using var filter = new Filter(messageBus, test => !isShared || IsSystemTest(test) == isSystemProject);
         return base.FindTestsForMethod(testMethod, includeSourceInformation, filter, discoveryOptions);
     }
-
-    private static bool LacksVariable(ITestMethod test) => test.Method.GetCustomAttributes(typeof(OnlyWithVariableAttribute))
-        .Select(attribute => attribute.GetNamedArgument<string>(nameof(OnlyWithVariableAttribute.Name)))
-        .Any(name => string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)));
 
     private static bool IsSystemTest(ITestCase test) =>
         test.TestMethod.Method.GetCustomAttributes(typeof(SystemTestAttribute)).Any()

@@ -1,3 +1,6 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using DevLab.JmesPath.Expressions;
 using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
@@ -7,26 +10,58 @@ internal static class MergeComparison
 {
     /// <summary>Returns false for an expression that fails with our <c>merge()</c>, because other checks report that.</summary>
     /// <exception cref="TransformationException">The comparison must be repeated with the whole budget.</exception>
-    public static bool Differs(long budget, string expression, ReadOnlyMemory<byte> payload)
+    public static bool Differs(long budget, string expression, ReadOnlyMemory<byte> sample)
     {
-        if (!expression.Contains("merge", StringComparison.Ordinal)
-            || TransformationExpression.TryParse(expression) is not { } parsed)
+        if (!expression.Contains("merge", StringComparison.Ordinal) || TransformationExpression.TryParse(expression) is null)
         {
             return false;
         }
 
+        // A copy of its own, because deliveries may be using the parsed expression.
+        var parsed = ExpressionBuilder.Build(expression);
+        var payload = WithCustomFields(sample, NulledKeysIn(parsed.Root));
+        var branches = BranchesOf(parsed.Root).ToList();
         return Evaluate(standardMerge: false) is { } deep && !JToken.DeepEquals(deep, Evaluate(standardMerge: true));
 
-        JToken? Evaluate(bool standardMerge)
+        JArray? Evaluate(bool standardMerge)
         {
             try
             {
-                return parsed.Evaluate(payload, "", eventId: null, isTest: true, budget, result => result, standardMerge);
+                return parsed.EvaluateParts(branches, payload, budget, standardMerge);
             }
             catch (TransformationException e) when (!PayloadTransformer.NeedsWholeBudget(e, budget))
             {
                 return null;
             }
         }
+    }
+
+    /// <summary>The sample takes only one side of a condition, so each side is compared by itself.</summary>
+    private static IEnumerable<MeteredExpression> BranchesOf(MeteredExpression node) => node.Inner switch
+    {
+        JmesPathAndExpression or JmesPathOrExpression or JmesPathMultiSelectHash or JmesPathMultiSelectList =>
+            node.Operands.SelectMany(BranchesOf),
+        _ => CallsMerge(node) ? [node] : [],
+    };
+
+    private static bool CallsMerge(MeteredExpression node) =>
+        node is { Inner: FunctionCall, Name: "merge" } || node.Operands.Any(CallsMerge);
+
+    private static IEnumerable<string> NulledKeysIn(MeteredExpression node) =>
+        node.Keys.Where((_, i) => IsNull(node.Operands[i])).Concat(node.Operands.SelectMany(NulledKeysIn));
+
+    private static bool IsNull(MeteredExpression node) =>
+        node.Inner is JmesPathIdentifier { Name: "null" } or JmesPathLiteral { Value.Type: JTokenType.Null };
+
+    /// <summary>The sample cannot know the custom fields that an expression tries to blank.</summary>
+    private static byte[] WithCustomFields(ReadOnlyMemory<byte> sample, IEnumerable<string> names)
+    {
+        var payload = JsonNode.Parse(sample.Span)!;
+        foreach (var name in names)
+        {
+            payload["user"]!["custom_fields"]![name] = "value";
+        }
+
+        return JsonSerializer.SerializeToUtf8Bytes(payload);
     }
 }

@@ -45,14 +45,12 @@ internal sealed class TransformationExpression(
     /// </summary>
     /// <exception cref="TransformationException">The evaluation failed.</exception>
     public T Evaluate<T>(
-        ReadOnlyMemory<byte> payload, string subscriptionId, string? eventId, bool isTest, long budget, Func<JToken, T> read,
-        bool standardMerge = false)
+        ReadOnlyMemory<byte> payload, string subscriptionId, string? eventId, bool isTest, long budget, Func<JToken, T> read)
     {
         if (!_gate.TryEnter())
         {
             // The other evaluation may be costly, so parse a copy instead of blocking this thread.
-            return ExpressionBuilder.Build(source)
-                .Evaluate(payload, subscriptionId, eventId, isTest, budget, read, standardMerge);
+            return ExpressionBuilder.Build(source).Evaluate(payload, subscriptionId, eventId, isTest, budget, read);
         }
 
         try
@@ -60,7 +58,6 @@ internal sealed class TransformationExpression(
             using var document = JsonDocument.Parse(payload);
             meter.Restart(budget);
             current.Set(subscriptionId, eventId ?? "test-1", isTest || eventId is null);
-            current.UsesStandardMerge = standardMerge;
             return read(expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken());
         }
         catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))
@@ -70,6 +67,30 @@ internal sealed class TransformationExpression(
         finally
         {
             _gate.Exit();
+        }
+    }
+
+    /// <summary>Evaluates nodes of an unshared expression within one budget. A node that fails gives null.</summary>
+    /// <exception cref="TransformationException">The budget is used up.</exception>
+    public JArray EvaluateParts(List<MeteredExpression> parts, ReadOnlyMemory<byte> sample, long budget, bool standardMerge)
+    {
+        using var document = JsonDocument.Parse(sample);
+        var root = new JmesPathArgument(ExactJson.Read(document.RootElement));
+        meter.Restart(budget);
+        current.Set("", "test-1", isTest: true);
+        current.UsesStandardMerge = standardMerge;
+        return new JArray(parts.Select(TryEvaluate));
+
+        JToken TryEvaluate(MeteredExpression part)
+        {
+            try
+            {
+                return part.Transform(root).AsJToken();
+            }
+            catch (Exception e) when (e is not (TransformationException { IsOverBudget: true } or OutOfMemoryException))
+            {
+                return JValue.CreateNull();
+            }
         }
     }
 }

@@ -54,16 +54,14 @@ internal static class RequestOrigin
     /// must run before the headers of a trusted proxy are applied, which removes them.
     /// </summary>
     public static void UseKeylessProxyGuard(this IApplicationBuilder app) => app.Use((context, next) =>
-        HasNoKeys(context) && context.Request.Headers.Keys.Any(IsProxyHeader)
-            ? ProxyRejection.ExecuteAsync(context)
-            : next(context));
+        HasNoKeys(context) && IsFromProxy(context.Request) ? ProxyRejection.ExecuteAsync(context) : next(context));
 
     private static IResult ProxyRejection =>
         Problems.Problem.Create(
             StatusCodes.Status400BadRequest,
             null,
-            "This node has no API keys, so it rejects requests with a proxy's forwarded headers: every client of the proxy would "
-                + "be an operator. Configure Webhook:ApiKeys, or connect to the node directly.",
+            "This node has no API keys, so it rejects requests with a proxy's forwarded headers or HTTP/1.0: every client of a "
+                + "proxy would be an operator. Configure Webhook:ApiKeys, or connect to the node directly.",
             Problems.ProblemType.For(StatusCodes.Status400BadRequest, "Host"));
 
     private static IResult Rejection =>
@@ -72,6 +70,11 @@ internal static class RequestOrigin
             "Host",
             "This node has no API keys, so it rejects cross-origin requests and host names other than loopback (such as "
                 + "127.0.0.1 or localhost). Configure Webhook:ApiKeys to allow them.");
+
+    /// <summary>Unless it is told otherwise, nginx adds no header, but uses HTTP/1.0. So do some health checks.</summary>
+    private static bool IsFromProxy(HttpRequest request) =>
+        request.Headers.Keys.Any(IsProxyHeader)
+        || (HttpProtocol.IsHttp10(request.Protocol) && !request.Path.StartsWithSegments("/healthz"));
 
     private static bool IsProxyHeader(string name) =>
         name.StartsWith("X-Forwarded-", StringComparison.OrdinalIgnoreCase)

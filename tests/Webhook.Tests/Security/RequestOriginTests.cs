@@ -45,6 +45,10 @@ public sealed class RequestOriginTests(SharedNode shared) : IClassFixture<Shared
         Assert.Contains(" 200 ", await answer.ReadLineAsync(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public Task Request_from_nginx_without_forwarded_headers_is_refused() =>
+        RefusedAsync("GET", "/v1/subscriptions", request => request.Version = HttpVersion.Version10);
+
     private async Task RefusedAsync(string method, string path, Action<HttpRequestMessage> disguise)
     {
         using var request = new HttpRequestMessage(new HttpMethod(method), path);

@@ -27,7 +27,7 @@ internal interface IRecoveryNode : IAsyncDisposable
     /// <summary>Records the export's time in the audit log, so that a later run can recognize an older export.</summary>
     void AuditImport(DateTimeOffset exportedAt);
 
-    /// <summary>Lets nodes that deliver bootstrap a cluster on the restored database. Works while the node shuts down.</summary>
+    /// <summary>Signs all staff out, and lets nodes bootstrap on the restored database. Works during shutdown.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     Task MarkRecoveredAsync();
 }

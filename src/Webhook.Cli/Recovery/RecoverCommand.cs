@@ -50,11 +50,13 @@ internal static class RecoverCommand
                 var report = await RunAsync(
                     host, [.. parsed.UnmatchedTokens], input, parsed.GetValue(keepRunning), parsed.GetValue(lostKeys));
                 Console.WriteLine();
-                Console.WriteLine(
-                    report.HasOpenSteps
-                        ? "The database is recovered. Finish the steps above, then start the nodes."
-                        : "The database is recovered. Start the nodes.");
-                return 0;
+                Console.WriteLine(report switch
+                {
+                    { LacksErasures: true } => "The database is not recovered, because it still has erased learners.",
+                    { HasOpenSteps: true } => "The database is recovered. Finish the steps above, then start the nodes.",
+                    _ => "The database is recovered. Start the nodes.",
+                });
+                return report.LacksErasures ? 1 : 0;
             }
             catch (Exception e)
             {
@@ -110,7 +112,11 @@ internal static class RecoverCommand
             }
         }
 
-        await node.MarkRecoveredAsync();
+        if (!report.LacksErasures)
+        {
+            await node.MarkRecoveredAsync();
+        }
+
         return report;
 
         async Task<RecoveryReport> WorkAsync()

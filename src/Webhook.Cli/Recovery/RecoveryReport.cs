@@ -50,6 +50,9 @@ internal sealed class RecoveryReport(RecoveryInput input)
     /// <summary>Whether the operator has something to do before the nodes start.</summary>
     public bool HasOpenSteps => ListSteps().Any(step => step.Items.Any()) || HasLostErasures;
 
+    /// <summary>Whether learners were erased since the backup, and no file names them. Nodes must then stay out.</summary>
+    public bool LacksErasures => HasLostErasures && !HasLearners;
+
     private string KnownUntil => History.KnownUntil is { } time ? Format(time) : "the backup";
 
     private bool HasLearners => input.Learners is { Count: > 0 };

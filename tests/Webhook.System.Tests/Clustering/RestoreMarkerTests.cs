@@ -66,6 +66,20 @@ public sealed class RestoreMarkerTests : IAsyncLifetime, IDisposable
         await Eventually.TrueAsync(() => endpoint.Has(Id, "result"), "the queued event is delivered");
     }
 
+    [Fact]
+    public async Task Recovery_without_the_learners_who_were_erased_leaves_a_backup_unrecovered()
+    {
+        await _node.StartAsync();
+        await RestoreAsync();
+        var audit = Path.Combine(_folder.Path, "audit.json");
+        var erasure = new { id = 1, at = DateTimeOffset.UtcNow, by = "ops", change = Webhook.Domain.AuditNames.EraseLearner };
+        await File.WriteAllTextAsync(audit, System.Text.Json.JsonSerializer.Serialize(new { changes = new[] { erasure } }));
+
+        await _node.RunAsync(1, "recover", "--audit", audit);
+
+        await _node.StartAsync(Refusal);
+    }
+
     [Theory]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]

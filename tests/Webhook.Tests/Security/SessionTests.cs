@@ -68,6 +68,20 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
+    public async Task Recovery_ends_all_earlier_staff_sessions()
+    {
+        var before = Operator();
+        _clock.Advance(TimeSpan.FromSeconds(2));
+        await _signOuts.AddAllStaffAsync();
+        _clock.Advance(TimeSpan.FromSeconds(2));
+        var after = Operator();
+
+        await _signOuts.RunOnceAsync(default);
+
+        Assert.Equal(Session.GetId(after), Session.GetId(Assert.Single(await LiveAsync(before, after))));
+    }
+
+    [Fact]
     public async Task Sign_out_during_an_outage_holds_on_its_node_and_is_stored_afterwards()
     {
         var user = new ClaimsPrincipal([Operator(), Customer("customer-1")]);

@@ -105,8 +105,11 @@ internal sealed class RecoveryNode : IRecoveryNode
     public void AuditImport(DateTimeOffset exportedAt) => _node!.Services.GetRequiredService<AuditWriter>()
         .Add(AuditChange.RecoveryName, AuditNames.Import, target: null, $"{exportedAt:O}", isConfirmed: true);
 
-    public Task MarkRecoveredAsync() =>
-        RestoreMarker.ClearAsync(_node!.Services.GetRequiredService<Database>(), CancellationToken.None);
+    public async Task MarkRecoveredAsync()
+    {
+        await _node!.Services.GetRequiredService<SignOuts>().AddAllStaffAsync();
+        await RestoreMarker.ClearAsync(_node.Services.GetRequiredService<Database>(), CancellationToken.None);
+    }
 
     public async ValueTask DisposeAsync()
     {

@@ -12,6 +12,9 @@ namespace Webhook.Cluster.Security;
 internal sealed partial class SignOuts(SignOutTable table, ConfirmedChanges changes, TimeProvider clock, ILogger<SignOuts> log)
     : SweepService(RefreshInterval, clock), IRepeater<SignedOutSession>
 {
+    /// <summary>The id of a sign-out that ends every earlier staff session.</summary>
+    private const string AllStaff = "all-staff";
+
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
     private readonly ConcurrentDictionary<string, SignedOutSession> _staff = new(StringComparer.Ordinal);
@@ -53,6 +56,14 @@ internal sealed partial class SignOuts(SignOutTable table, ConfirmedChanges chan
         }
     }
 
+    /// <summary>Call this after a restore, which has lost the sign-outs since the backup.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task AddAllStaffAsync()
+    {
+        var now = Clock.GetUtcNow();
+        return table.WriteAsync(new(AllStaff, IsStaff: true, now + Session.Lifetime), now, CancellationToken.None);
+    }
+
     /// <summary>
     /// Works without the database. A node that has never read the sign-outs counts every session from before its start as signed
     /// out, so staff have to sign in again.
@@ -71,7 +82,8 @@ internal sealed partial class SignOuts(SignOutTable table, ConfirmedChanges chan
             }
         }
 
-        return _staff.ContainsKey(Session.GetId(session)!);
+        return _staff.ContainsKey(Session.GetId(session)!)
+            || Session.GetExpiry(session) < _staff.GetValueOrDefault(AllStaff)?.ExpiresAt;
     }
 
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>

@@ -30,7 +30,7 @@ internal sealed record HeldHeader(
 /// <summary>
 /// The JSON header of a snapshot. It is followed by the payloads of queued and then parked events, oldest first, and by the
 /// <see cref="DeduplicationBlock"/>. Property names are part of the stored format. <paramref name="Marks"/> is always empty, but
-/// 0.3.0 requires it.
+/// 0.20.0 requires it.
 /// </summary>
 internal sealed record SnapshotHeader(
     long Sequence,
@@ -49,7 +49,7 @@ internal sealed record SnapshotHeader(
     long Delivered,
     IReadOnlyList<AttemptRecord> Attempts,
     string? LastError,
-    IReadOnlyList<JsonElement> Marks,
+    IReadOnlyList<JsonElement>? Marks = null,
     OperatorNotifications? News = null,
     IReadOnlyList<string>? RememberedIds = null,
     long? LastPlace = null,

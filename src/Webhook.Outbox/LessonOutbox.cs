@@ -19,6 +19,9 @@ public sealed class LessonOutbox
 
     private const int MaxSkippedLogged = 100;
 
+    /// <summary>A resend since this recently says that nothing is missing.</summary>
+    private static readonly TimeSpan MaxDismissalAge = TimeSpan.FromMinutes(1);
+
     private readonly IReadOnlyList<OutboxTable> _tables;
     private readonly ILogger _logger = NullLogger.Instance;
 
@@ -137,7 +140,8 @@ public sealed class LessonOutbox
     /// <remarks>
     /// Events outside the cluster's deduplication window are delivered again, with the same <c>webhook-id</c>. Events that were
     /// only ever rejected as <see cref="RejectReason.NoSubscription"/> are left out; name their subscriptions to resend them.
-    /// If the call fails, some events may already be queued, and it is safe to repeat it.
+    /// An outbox that is <c>incomplete</c> stays so if any kept event is left out. If none of those is missing, pass the current
+    /// time to clear the status. If the call fails, some events may already be queued, and it is safe to repeat it.
     /// </remarks>
     /// <param name="since">Resends events whose latest receipt was at or after this time, by the database's clock.</param>
     /// <param name="cancellation">Stops queuing events.</param>
@@ -274,11 +278,11 @@ public sealed class LessonOutbox
         }
 
         var total = 0;
+        var isDismissal = DateTimeOffset.UtcNow - since < MaxDismissalAge;
         foreach (var table in _tables.Where(table => table.Kept is not null))
         {
             var kept = table.Kept!;
-            var isBeyondKept = DateTimeOffset.UtcNow - since > kept.Retention
-                && !await kept.HasReceiptsAsync(DateTimeOffset.UnixEpoch, since, cancellation).ConfigureAwait(false);
+            var hasOlder = await kept.HasReceiptsAsync(DateTimeOffset.UnixEpoch, since, cancellation).ConfigureAwait(false);
             var (queued, skipped) = await kept.ResendAsync(since, subscriptions, cancellation).ConfigureAwait(false);
             SignalAdded();
             total += queued;
@@ -286,16 +290,35 @@ public sealed class LessonOutbox
             if (subscriptions is null)
             {
                 ReportSkipped(skipped, kept.DatabaseName);
-                await table.Checkpoints.ClearIncompleteAsync(cancellation).ConfigureAwait(false);
+                await ResolveAsync(table, isDismissal || (!hasOlder && skipped.Count == 0), cancellation).ConfigureAwait(false);
             }
 
-            if (isBeyondKept)
+            if (!hasOlder && DateTimeOffset.UtcNow - since > kept.Retention)
             {
                 OutboxLog.ResendIncomplete(_logger, since, kept.DatabaseName, kept.Retention);
             }
         }
 
         return total;
+    }
+
+    /// <summary>Clearing <c>incomplete</c> resumes the purge, which would delete the events that a resend has left out.</summary>
+    private async Task ResolveAsync(OutboxTable table, bool isResolved, CancellationToken cancellation)
+    {
+        // Reads first, because the role of a tool that only resends may lack the right to update.
+        if ((await table.Checkpoints.PeekAsync(cancellation).ConfigureAwait(false)).IncompleteAt is null)
+        {
+            return;
+        }
+
+        if (isResolved)
+        {
+            await table.Checkpoints.SetIncompleteAsync(null, cancellation).ConfigureAwait(false);
+        }
+        else
+        {
+            OutboxLog.StillIncomplete(_logger, table.DatabaseName);
+        }
     }
 
     private async Task<int> QueueInvalidAsync(HashSet<string>? subscriptions, CancellationToken cancellation)

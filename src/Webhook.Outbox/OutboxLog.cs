@@ -55,6 +55,13 @@ internal static partial class OutboxLog
 
     [LoggerMessage(
         LogLevel.Warning,
+        "The outbox in {Database} is still incomplete, because this resend left out kept events that the cluster may have lost. "
+            + "Resend from an earlier time, and name any skipped subscriptions. Once nothing is missing, clear the status with "
+            + "'webhook outbox resend --since 1s', or call ResendAsync with the current time")]
+    public static partial void StillIncomplete(ILogger logger, string? database);
+
+    [LoggerMessage(
+        LogLevel.Warning,
         "Failed to delete expired events from lesson_outbox_kept in {Database}; retrying every minute. {Error}")]
     public static partial void PurgeFailed(ILogger logger, string? database, string error);
 

@@ -50,17 +50,6 @@ internal sealed class CheckpointStore(OutboxDatabase database, TimeSpan keepAcce
             _ => $"UPDATE lesson_outbox SET trace_parent = {(at is { } time ? $"'{Format(time)}'" : "NULL")} WHERE id = 0",
             [], cancellation);
 
-    /// <summary>Reads first, because the role of a tool that only resends may lack the right to update.</summary>
-    public async Task ClearIncompleteAsync(CancellationToken cancellation)
-    {
-        var marked = await database.ReadIdsAsync(
-            _ => "SELECT id FROM lesson_outbox WHERE id = 0 AND trace_parent IS NOT NULL", cancellation).ConfigureAwait(false);
-        if (marked.Count > 0)
-        {
-            await SetIncompleteAsync(null, cancellation).ConfigureAwait(false);
-        }
-    }
-
     /// <summary>Compares and swaps, because every instance's purge writes the same column as the lease holder.</summary>
     private async Task UpdateAsync(Func<LocalCheckpoint, LocalCheckpoint> change, CancellationToken cancellation)
     {

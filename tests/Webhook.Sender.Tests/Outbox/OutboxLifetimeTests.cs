@@ -48,7 +48,7 @@ public sealed class OutboxLifetimeTests(ServiceDatabases databases) : IClassFixt
         var purged = (await table.Checkpoints.ReadAsync(default)).PurgedUntil;
         Assert.InRange(purged!.Value, local.Now.AddHours(-120.1), local.Now.AddHours(-119.9));
 
-        await table.Checkpoints.ClearIncompleteAsync(default);
+        await table.Checkpoints.SetIncompleteAsync(null, default);
         Assert.Empty(await PurgeAsync());
 
         async Task<List<string>> PurgeAsync()
@@ -56,6 +56,26 @@ public sealed class OutboxLifetimeTests(ServiceDatabases databases) : IClassFixt
             await KeptEventPurge.PurgeBatchAsync(table, usesCheckpoints: true, default);
             return await database.KeptIdsAsync();
         }
+    }
+
+    [Theory]
+    [InlineData(70, true, false)]
+    [InlineData(50, true, true)]
+    [InlineData(70, false, true)]
+    [InlineData(0, false, false)]
+    public async Task Resend_that_leaves_out_kept_events_leaves_the_outbox_incomplete_unless_it_starts_now(
+        int sinceHours, bool wasAccepted, bool staysIncomplete)
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, TimeSpan.FromDays(2));
+        var table = new OutboxTable(database.Connect, TimeSpan.FromDays(2));
+        await table.TryLeaseAsync("holder", default);
+        await table.Checkpoints.SetIncompleteAsync(DateTimeOffset.UtcNow.AddHours(-59), default);
+        await database.InsertKeptAsync(hoursAgo: 60);
+        await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET accepted = {wasAccepted}");
+
+        await new LessonOutbox(database.Connect).ResendAsync(DateTimeOffset.UtcNow.AddHours(-sinceHours));
+
+        Assert.Equal(staysIncomplete, (await table.Checkpoints.PeekAsync(default)).IncompleteAt is not null);
     }
 
     [Theory]

@@ -36,7 +36,7 @@ internal static class ActionRules
             ? Decision.Rejected(CommandError.Conflict, "id", "The subscription is cancelled. Reactivate it first.")
             : null;
 
-    private static Decision Unchanged => new([], new CommandReply.View(Stored: null));
+    private static Decision Unchanged => new([], new CommandReply.View(Stored: null, Unchanged: true));
 
     private static Decision Changed(SubscriptionEvent record) => new([record], new CommandReply.View(Stored: null));
 }

@@ -35,5 +35,6 @@ public abstract record CommandReply
     /// <summary>A reply with the subscription's view, built once the records are durable.</summary>
     /// <param name="Stored">For a <c>PUT</c>, whether the subscription was created; null for other commands.</param>
     /// <param name="Discarded">See <see cref="SubscriptionStored.Discarded"/>.</param>
-    public sealed record View(bool? Stored, string? Discarded = null) : CommandReply;
+    /// <param name="Unchanged">See <see cref="SubscriptionView.Unchanged"/>.</param>
+    public sealed record View(bool? Stored, string? Discarded = null, bool Unchanged = false) : CommandReply;
 }

@@ -139,7 +139,8 @@ internal sealed class EventOperations(
         var dropper = new EventDropper(client, target.Id);
         var operation = Operation.Drop with { ListDiscarded = dropper.ListDropped };
         return runner.RunAsync(
-            caller, operation, target, () => drop(dropper), done => operation with { Detail = $"events: {done.Dropped}" });
+            caller, operation, target, () => drop(dropper),
+            done => operation with { Detail = $"events: {done.Dropped}", ChangedNothing = done.Dropped == 0 });
     }
 
     /// <summary>The only generation whose rejections the caller may see; null for staff.</summary>

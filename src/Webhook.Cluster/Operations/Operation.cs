@@ -51,6 +51,9 @@ internal sealed record Operation(string? Name, string Policy)
     /// <summary>Additional text for the audit entry.</summary>
     public string? Detail { get; init; }
 
+    /// <summary>Whether the operation found nothing to do. It then gets no audit entry.</summary>
+    public bool ChangedNothing { get; init; }
+
     /// <summary>Lists the discarded events for the audit entry. Called last, even if the operation fails halfway.</summary>
     public Func<string?>? ListDiscarded { get; init; }
 

@@ -28,6 +28,7 @@ internal sealed class OperationRunner(
         CommandError.Unavailable, null, "The portal is temporarily unavailable. Try again in a moment.");
 
     private const string Done = "done";
+    private const string Unchanged = "unchanged";
 
     /// <summary>The result logged when a change throws. The change may have been applied in full or in part.</summary>
     private const string Stopped = "stopped";
@@ -63,8 +64,8 @@ internal sealed class OperationRunner(
             var result = refusal is not null ? refusal
                 : target.Shown is { } shown ? await RunOnShownAsync(operation, shown, work)
                 : await work();
-            outcome = result.Rejection?.Reason.ToString() ?? Done;
             operation = result.IsRejected || describe is null ? operation : describe(result.Value);
+            outcome = result.Rejection?.Reason.ToString() ?? (operation.ChangedNothing ? Unchanged : Done);
             return refusal is null && result.Rejection == NotVisible && Policies.CanViewAll(user) ? CreatedAgain : result;
         }
         finally

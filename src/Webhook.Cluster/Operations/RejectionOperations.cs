@@ -31,6 +31,7 @@ internal sealed class RejectionOperations(
             {
                 Detail = $"events: {done.Resolved}{Name(eventIds?.Except(done.NotFound).ToList())}"
                     + (until is { } time ? $", until {TimeText.Utc(time)}" : ""),
+                ChangedNothing = done.Resolved == 0,
             });
 
     /// <summary>Resolves all rejections of a page of subscriptions. Each subscription gets its own audit entry.</summary>

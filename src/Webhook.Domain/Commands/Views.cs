@@ -155,6 +155,10 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WaitingForMemory { get; init; }
 
+    /// <summary>True if a request to pause, resume or cancel found nothing to change. Omitted otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Unchanged { get; init; }
+
     /// <summary>
     /// Only in the response to a settings change: why the saved settings are unlikely to work, which settings a reactivation
     /// dropped, and which filtered events to replay after a change of the filter. Omitted if there is nothing to report.

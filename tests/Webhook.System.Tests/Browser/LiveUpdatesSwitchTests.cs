@@ -56,6 +56,9 @@ public sealed class LiveUpdatesSwitchTests(DashboardCluster cluster, Chromium ch
         await Window.By(AriaRole.Button, "Resume").ClickAsync();
         await Expect(Window.By(AriaRole.Table, "Events").Locator(".phase")).ToHaveTextAsync("Delivered");
 
+        await Eventually.TrueAsync(
+            async () => !(await Cluster.Nodes[0].Api.GetStringAsync("/v1/subscriptions?phase=Paused")).Contains("still-2"),
+            "the list knows that the pause has ended");
         await Window.GoAsync("/subscriptions?search=still-2");
         await Window.OpenMenuAsync("Bulk actions");
         await Window.Text("Pause all …").ClickAsync();

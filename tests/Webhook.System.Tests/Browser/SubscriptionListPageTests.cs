@@ -37,6 +37,37 @@ public sealed class SubscriptionListPageTests(DashboardCluster cluster, Chromium
     }
 
     [Fact]
+    public async Task Resume_all_names_the_pauses_that_it_ends_and_counts_only_what_it_changed()
+    {
+        var api = Cluster.Nodes[0].Api;
+        foreach (var name in new[] { "a", "b", "c", "cancelled", "running" })
+        {
+            await Customers.CreateAsync($"resumed-{name}", "https://resumed.test/");
+        }
+
+        foreach (var name in new[] { "a", "b", "c" })
+        {
+            (await api.PostAsync($"/v1/subscriptions/resumed-{name}/pause", null)).EnsureSuccessStatusCode();
+        }
+
+        (await api.DeleteAsync("/v1/subscriptions/resumed-cancelled")).EnsureSuccessStatusCode();
+        await Window.GoAsync("/subscriptions?host=resumed.test");
+        await Expect(Rows.Locator("td.state")).ToContainTextAsync(["Paused", "Paused", "Paused", "Cancelled", "Healthy"]);
+
+        await Window.OpenMenuAsync("Bulk actions");
+        await Window.Text("Resume all …").ClickAsync();
+
+        await Window.SaysAsync("This ends 3 pauses, no matter who began them: resumed-a, resumed-b, resumed-c");
+        await Window.SaysAsync("Left out: 2 subscriptions");
+        await Window.AssertAccessibleAsync();
+        await Window.By(AriaRole.Button, "Resume 3 subscriptions").ClickAsync();
+        await Window.SaysAsync("Finished. 3 of 3");
+        await Window.GoAsync("/audit");
+        await Expect(Rows.Filter(new() { HasText = "with the host resumed.test" })).ToContainTextAsync("subscriptions: 3,");
+        Window.AssertQuiet();
+    }
+
+    [Fact]
     public async Task The_next_page_starts_at_its_first_row()
     {
         // Other tests of this cluster look for their subscriptions on the first page.

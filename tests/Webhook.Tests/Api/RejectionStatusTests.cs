@@ -89,8 +89,8 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
         Assert.False(await IsListedAsync(id));
         await Eventually.TrueAsync(
             async () => (await Node.GetAsync($"/v1/audit?subscription={id}")).GetProperty("changes").EnumerateArray()
-                .Count(change => change.GetProperty("change").GetString() == "resolve rejections") == 3,
-            "each request is audited");
+                .Count(change => change.GetProperty("change").GetString() == "resolve rejections") == 2,
+            "each request that resolved something is audited");
     }
 
     [Theory]

@@ -174,6 +174,30 @@ public sealed class RepeatedActionTests(SharedNode shared) : IClassFixture<Share
     }
 
     [Fact]
+    public async Task A_repeated_action_says_that_it_changed_nothing_and_is_not_audited()
+    {
+        Func<Task<JsonElement>>[] actions =
+            [() => PostAsync("pause"), () => PostAsync("resume"), () => _node.OkAsync(HttpMethod.Delete, Path)];
+        await PostAsync("rejections/resolve", new { all = true });
+        await PostAsync("drop", new { all = true });
+
+        foreach (var action in actions)
+        {
+            Assert.False((await action()).TryGetProperty("unchanged", out _));
+            Assert.True((await action()).GetProperty("unchanged").GetBoolean());
+        }
+
+        // Entries are written in order, so this one comes last.
+        await _node.OkAsync(HttpMethod.Delete, $"{Path}/links");
+        await Eventually.TrueAsync(async () => (await ListChangesAsync()).Contains("revoke links"), "the audit log is written");
+        Assert.Equal(["revoke links", "cancel", "resume", "pause", "create"], await ListChangesAsync());
+
+        async Task<IEnumerable<string?>> ListChangesAsync() =>
+            (await _node.GetAsync($"/v1/audit?subscription={_id}")).GetProperty("changes").EnumerateArray()
+                .Select(entry => entry.GetProperty("change").GetString());
+    }
+
+    [Fact]
     public async Task A_second_pause_keeps_the_subscription_paused_until_one_resume()
     {
         await PostAsync("pause");

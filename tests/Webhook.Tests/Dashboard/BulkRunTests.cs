@@ -17,7 +17,7 @@ public sealed class BulkRunTests(SharedNode shared) : IClassFixture<SharedNode>
         await Task.WhenAll(
             Enumerable.Range(0, subscriptions).Select(i => shared.Node.CreateAsync($"{filter.Text}-{i}", "https://example.com")));
         await Eventually.TrueAsync(async () => await search.CountAsync(filter, default) == subscriptions, "all are listed");
-        var run = new BulkRun(search, (_, _) => Task.FromResult<CommandRejected?>(
+        var run = new BulkRun(search, _ => Task.FromResult<CommandRejected?>(
             new CommandRejected(CommandError.Conflict, null, $"Error {Guid.NewGuid()}")));
 
         var working = Task.Run(async () =>
@@ -29,7 +29,7 @@ public sealed class BulkRunTests(SharedNode shared) : IClassFixture<SharedNode>
         });
         while (!working.IsCompleted)
         {
-            Assert.All(run.Errors, error => Assert.NotNull(error.Error));
+            Assert.All(run.ListErrors(maxIds: 1), error => Assert.NotNull(error.Error));
         }
 
         await working;

@@ -171,13 +171,14 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
         var context = new BulkContext(
             operations, Get<EventOperations>(), Get<RejectionOperations>(), Operator, filter, DateTimeOffset.UtcNow);
 
-        var rejection = await BulkAction.All.Single(action => action.Name == "resume").Apply(context, _id, default);
+        var rejection = await BulkAction.All.Single(action => action.Name == "resume").Apply(context, _id);
 
         Assert.Equal(expected, (await ReadAsync()).Phase);
         Assert.Equal(expected == Phase.Paused, rejection is not null);
     }
 
     [Theory]
+    [InlineData("resume", "running")]
     [InlineData("replay", "parked")]
     [InlineData("resolve", "resolved")]
     public async Task A_bulk_action_that_finds_nothing_left_to_do_is_no_update(string name, string keyWord)
@@ -187,7 +188,7 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
             Get<SubscriptionOperations>(), Get<EventOperations>(), Get<RejectionOperations>(), Operator,
             new SubscriptionListFilter(), DateTimeOffset.UtcNow);
 
-        var rejection = await BulkAction.All.Single(action => action.Name == name).Apply(context, _id, default);
+        var rejection = await BulkAction.All.Single(action => action.Name == name).Apply(context, _id);
 
         Assert.Equal(CommandError.Conflict, rejection?.Reason);
         Assert.Contains(keyWord, rejection?.Detail, StringComparison.Ordinal);

@@ -36,9 +36,17 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
     internal static ChangeResult FromFailedRead(CommandRejected rejected) =>
         rejected.Reason == CommandError.Unavailable ? ReadFailed : From(rejected);
 
-    internal static ChangeResult FromRetry(SubscriptionView resumed) => resumed.Undelivered == 0
-        ? new(Severity.Warning, "No queued events are left to retry.")
-        : From(resumed, "Retry started.");
+    internal static ChangeResult FromRetry(SubscriptionView resumed) => resumed switch
+    {
+        { Undelivered: 0 } => new(Severity.Warning, "No queued events are left to retry."),
+        { Unchanged: true } => new(Severity.Info, "Nothing changed: delivery is already running."),
+        _ => From(resumed, "Retry started."),
+    };
+
+    /// <summary>Describes a pause, a resume or a cancellation. <paramref name="done"/> is the verb, as in "paused".</summary>
+    internal static ChangeResult FromAction(SubscriptionView view, string done) => view.Unchanged
+        ? new(Severity.Warning, $"Nothing changed: the subscription was already {done}.")
+        : From(view, $"Subscription {done}.");
 
     /// <summary>Describes a change that returns the subscription. <paramref name="done"/> says what has happened.</summary>
     internal static ChangeResult From(SubscriptionView view, string done) =>

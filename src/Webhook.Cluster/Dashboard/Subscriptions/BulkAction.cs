@@ -8,28 +8,41 @@ namespace Webhook.Cluster.Dashboard.Subscriptions;
 /// <param name="Name">The action's name in the audit log.</param>
 /// <param name="Verb">The verb in menu and button labels.</param>
 /// <param name="Effect">The explanation in the confirmation dialog.</param>
+/// <param name="LeftOut">Describes the matches that <paramref name="NarrowFilter"/> leaves out.</param>
 /// <param name="NarrowFilter">Narrows the filter to the subscriptions that the action applies to.</param>
 public sealed record BulkAction(
-    string Name, string Verb, string Effect, Func<SubscriptionListFilter, SubscriptionListFilter> NarrowFilter)
+    string Name, string Verb, string Effect, string LeftOut, Func<SubscriptionListFilter, SubscriptionListFilter> NarrowFilter)
 {
-    internal delegate Task<CommandRejected?> Change(BulkContext context, string id, CancellationToken stop);
+    internal delegate Task<CommandRejected?> Change(BulkContext context, string id);
 
     public static IReadOnlyList<BulkAction> All { get; } =
     [
-        new("pause", "Pause", "New events are queued, but nothing is delivered until you resume.", filter => filter)
+        new(
+            "pause", "Pause", "New events are queued, but nothing is delivered until you resume.", "already paused, or cancelled",
+            filter => filter with { Scope = SubscriptionScope.Pausable })
         {
-            Apply = async (c, id, stop) => (await c.Subscriptions.PauseAsync(c.Caller, id, stop)).Rejection,
+            Apply = async (c, id) => await c.Subscriptions.PauseAsync(c.Caller, id) switch
+            {
+                { Value.Unchanged: true } => Unchanged("Already paused."),
+                var result => result.Rejection,
+            },
         },
-        new("resume", "Resume", "Delivery is attempted immediately, and retry counts are reset.", filter => filter)
+        new(
+            "resume", "Resume", "Delivery is attempted immediately, and retry counts are reset.", "already running, or cancelled",
+            filter => filter with { Scope = SubscriptionScope.Resumable })
         {
-            Apply = async (c, id, stop) =>
-                (await c.Subscriptions.ResumeAsync(c.Caller, id, unlessPaused: c.Filter.ExcludesPaused, stop)).Rejection,
+            EndsPauses = true,
+            Apply = async (c, id) => await c.Subscriptions.ResumeAsync(c.Caller, id, c.Filter.ExcludesPaused) switch
+            {
+                { Value.Unchanged: true } => Unchanged("Already running."),
+                var result => result.Rejection,
+            },
         },
         new(
             "replay", "Replay", "Each subscription's parked events are added to the end of its queue and delivered again.",
-            filter => filter with { WithParked = true })
+            "without parked events, or cancelled", filter => filter with { WithParked = true, Scope = SubscriptionScope.Active })
         {
-            Apply = async (c, id, stop) => await c.Events.ReplayParkedAsync(c.Caller, id, stop) switch
+            Apply = async (c, id) => await c.Events.ReplayParkedAsync(c.Caller, id) switch
             {
                 { Value.Queued: 0 } => Unchanged("No parked events are left to replay."),
                 var result => result.Rejection,
@@ -38,10 +51,10 @@ public sealed record BulkAction(
         new(
             "resolve", "Resolve",
             "Their rejections are marked as resolved, which ends the warnings. Events that were not resent stay undelivered.",
-            filter => filter with { Rejected = true })
+            "without unresolved rejections", filter => filter with { Rejected = true })
         {
             MenuText = "Resolve all rejections",
-            Apply = async (c, id, stop) => await c.Rejections.ResolveAsync(c.Caller, id, null, c.OpenedAt, stop) switch
+            Apply = async (c, id) => await c.Rejections.ResolveAsync(c.Caller, id, null, c.OpenedAt) switch
             {
                 { Value.Resolved: 0 } => Unchanged("Already resolved, or rejected again since this dialog opened."),
                 var result => result.Rejection,
@@ -51,7 +64,10 @@ public sealed record BulkAction(
 
     public string MenuText { get; private init; } = $"{Verb} all";
 
-    /// <summary>Applies the action to one subscription, and returns the rejection if there is one.</summary>
+    /// <summary>Whether the action ends the pauses of the subscriptions that it selects.</summary>
+    public bool EndsPauses { get; private init; }
+
+    /// <summary>Applies the action to one subscription. Returns null if that changed it, and otherwise the reason.</summary>
     internal Change Apply { get; private init; } = null!;
 
     private static CommandRejected Unchanged(string reason) => new(CommandError.Conflict, null, reason);

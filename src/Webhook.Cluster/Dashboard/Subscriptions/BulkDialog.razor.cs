@@ -4,6 +4,7 @@ using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
@@ -11,12 +12,19 @@ namespace Webhook.Cluster.Dashboard.Subscriptions;
 /// <summary>Confirms a bulk action, then shows its progress and result. Leaving the page stops the action.</summary>
 public sealed partial class BulkDialog
 {
+    private const int MaxIds = 10;
+    private const int MaxFailedIds = 50;
+
     private static readonly TimeSpan RenderInterval = TimeSpan.FromMilliseconds(250);
 
     private BulkContext _context = null!;
     private Action? _stop;
     private bool _isStopped;
     private int? _total;
+    private string[] _firstIds = [];
+    private int _leftOut;
+    private int _paused;
+    private string[] _firstPausedIds = [];
     private BulkRun? _run;
     private bool _ended;
     private string? _error;
@@ -24,17 +32,20 @@ public sealed partial class BulkDialog
     [Parameter, EditorRequired]
     public BulkAction Action { get; set; } = null!;
 
-    /// <summary>Selects the subscriptions to act on.</summary>
+    /// <summary>The filter of the list behind the dialog.</summary>
     [Parameter, EditorRequired]
-    public SubscriptionListFilter Filter { get; set; } = null!;
+    public SubscriptionListFilter ListFilter { get; set; } = null!;
 
     [CascadingParameter]
     private IMudDialogInstance Dialog { get; set; } = null!;
 
+    /// <summary>Selects the subscriptions to act on.</summary>
+    private SubscriptionListFilter Filter => Action.NarrowFilter(ListFilter);
+
     private string Question => _total switch
     {
         null => "Counting …",
-        0 => "No matching subscriptions.",
+        0 => $"No subscriptions to {Action.Name}.",
         { } total => $"{Action.Verb} {DisplayText.Format(total, "subscription")} {FilterText}?",
     };
 
@@ -80,12 +91,31 @@ public sealed partial class BulkDialog
         _context = new BulkContext(Operations, Events, Rejections, Caller, Filter, Clock.GetUtcNow());
         try
         {
-            _total = await Search.CountAsync(Filter, Disposed);
+            var listed = await Search.CountAsync(ListFilter, Disposed);
+            var (total, firstIds) = await FindAsync(Filter);
+            if (Action.EndsPauses && !Filter.ExcludesPaused)
+            {
+                (_paused, _firstPausedIds) = await FindAsync(Filter with { Phase = nameof(Phase.Paused) });
+            }
+
+            _leftOut = listed - total;
+            _firstIds = firstIds;
+            _total = total;
         }
         catch (Exception e) when (Database.IsFault(e))
         {
             _error = "The database is unavailable. Close this dialog and try again.";
         }
+    }
+
+    private static string ListIds(string[] ids, int count) =>
+        string.Join(", ", ids) + (count > ids.Length ? $" and {DisplayText.Format(count - ids.Length)} more" : "");
+
+    private async Task<(int Count, string[] FirstIds)> FindAsync(SubscriptionListFilter filter)
+    {
+        var rows = await Search.PageAsync(filter, after: null, before: null, MaxIds, Disposed);
+        var count = rows.Count < MaxIds ? rows.Count : await Search.CountAsync(filter, Disposed);
+        return (count, [.. rows.Select(row => row.Id)]);
     }
 
     private async Task RunAsync()
@@ -98,32 +128,47 @@ public sealed partial class BulkDialog
         };
         await Dialog.SetOptionsAsync(Dialog.Options with { CloseOnEscapeKey = false });
         // Each subscription also gets its own audit entry, which appears on that subscription's page.
-        _run = new BulkRun(Search, (id, token) => Action.Apply(_context, id, token));
+        var run = _run = new BulkRun(Search, id => Action.Apply(_context, id));
         var operation = Operation.Bulk with { Name = $"{Action.Name} all", Detail = FilterText };
-        var run = Runner.RunAsync<BulkRun>(Caller, operation, OperationTarget.None, async () =>
-        {
-            await _run.RunAsync(Filter, stop.Token);
-            return _run;
-        });
-        while (await Task.WhenAny(run, Task.Delay(RenderInterval)) != run)
+        var running = Runner.RunAsync(
+            Caller, operation, OperationTarget.None, () => RunToEndAsync(run, stop.Token), done => Describe(operation, done));
+        while (await Task.WhenAny(running, Task.Delay(RenderInterval)) != running)
         {
             StateHasChanged();
         }
 
-        try
-        {
-            _error = (await run).Rejection?.Detail;
-        }
-        catch (OperationCanceledException)
-        {
-            // The user stopped the action.
-        }
-        catch (Exception e) when (Database.IsFault(e))
-        {
-            _error = "The action stopped because the database is unavailable. Run it again to finish.";
-        }
-
+        var result = await running;
+        _error ??= result.Rejection?.Detail;
         (_stop, _ended) = (null, true);
         await Dialog.SetOptionsAsync(Dialog.Options with { CloseOnEscapeKey = true });
     }
+
+    /// <summary>Also returns a run that ended early, so that the audit log gets its counts.</summary>
+    private async Task<Result<BulkRun>> RunToEndAsync(BulkRun run, CancellationToken stop)
+    {
+        try
+        {
+            await run.RunAsync(Filter, stop);
+        }
+        catch (Exception) when (stop.IsCancellationRequested)
+        {
+            // The user clicked Stop, or left the page.
+            _isStopped = true;
+        }
+        catch (Exception e) when (Database.IsFault(e))
+        {
+            _isStopped = true;
+            _error = "The action stopped because the database is unavailable. Run it again to finish.";
+        }
+
+        return run;
+    }
+
+    /// <summary>The counts come first, because the audit log cuts a long detail.</summary>
+    private Operation Describe(Operation operation, BulkRun run) => operation with
+    {
+        Detail = $"subscriptions: {run.Done}{(run.Unconfirmed > 0 ? $", unconfirmed: {run.Unconfirmed}" : "")}"
+            + $"{(_isStopped ? ", stopped early" : "")}, {operation.Detail}",
+        ChangedNothing = run is { Done: 0, Unconfirmed: 0 },
+    };
 }

@@ -1,11 +1,12 @@
-using System.Collections.Concurrent;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
 
 /// <summary>Applies a change to every subscription that matches a filter, with bounded concurrency.</summary>
-internal sealed class BulkRun(SubscriptionListSearch search, Func<string, CancellationToken, Task<CommandRejected?>> change)
+/// <param name="search">Finds the subscriptions.</param>
+/// <param name="change">Changes one subscription. Returns null if it did, and otherwise the reason.</param>
+internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Task<CommandRejected?>> change)
 {
     /// <summary>
     /// Higher concurrency would only queue at the database, because most subscriptions must be recovered first.
@@ -15,22 +16,38 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Cancel
     private const int PageSize = 500;
     private const int MaxErrors = 5;
 
-    private readonly ConcurrentDictionary<string, int> _errors = new(StringComparer.Ordinal);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, SortedSet<string>> _idsByError = new(StringComparer.Ordinal);
     private int _done;
     private int _rejected;
+    private int _unconfirmed;
 
     /// <summary>The number of subscriptions that were changed.</summary>
     public int Done => Volatile.Read(ref _done);
 
-    /// <summary>The number of subscriptions that rejected the change.</summary>
+    /// <summary>The number of subscriptions that needed no change, rejected it, or did not confirm it.</summary>
     public int Rejected => Volatile.Read(ref _rejected);
 
-    /// <summary>The most frequent rejection messages, with their counts.</summary>
-    public IEnumerable<(string Error, int Times)> Errors =>
-        // Sorting would count and then copy, and throw if a worker added an entry in between. This ToArray is atomic.
-        _errors.ToArray().OrderByDescending(f => f.Value).Select(f => (f.Key, f.Value)).Take(MaxErrors);
+    /// <summary>How many of the <see cref="Rejected"/> subscriptions may have been changed anyway.</summary>
+    public int Unconfirmed => Volatile.Read(ref _unconfirmed);
 
-    /// <summary>Runs until all matches are processed or the token is cancelled. Completed changes are not rolled back.</summary>
+    /// <summary>Returns the most frequent reasons, each with its number of subscriptions and their first ids.</summary>
+    public List<(string Error, int Times, string[] Ids)> ListErrors(int maxIds)
+    {
+        lock (_gate)
+        {
+            return
+            [
+                .. _idsByError.OrderByDescending(error => error.Value.Count).Take(MaxErrors)
+                    .Select(error => (error.Key, error.Value.Count, error.Value.Take(maxIds).ToArray())),
+            ];
+        }
+    }
+
+    /// <summary>
+    /// Runs until all matches are processed or the token is cancelled. Either way, it waits for the changes in flight, because
+    /// they take effect even if nobody waits. Completed changes are not rolled back.
+    /// </summary>
     public async Task RunAsync(SubscriptionListFilter filter, CancellationToken cancellation)
     {
         string? after = null;
@@ -39,21 +56,31 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Cancel
             await Parallel.ForEachAsync(
                 page,
                 new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellation },
-                async (row, token) => Count(await change(row.Id, token)));
+                async (row, _) => Count(row.Id, await change(row.Id)));
             after = page[^1].Id;
         }
     }
 
-    private void Count(CommandRejected? rejected)
+    private void Count(string id, CommandRejected? rejected)
     {
-        if (rejected is not null)
+        lock (_gate)
         {
-            Interlocked.Increment(ref _rejected);
-            _errors.AddOrUpdate(rejected.Detail, 1, (_, times) => times + 1);
-        }
-        else
-        {
-            Interlocked.Increment(ref _done);
+            if (rejected is null)
+            {
+                _done++;
+                return;
+            }
+
+            _rejected++;
+            var error = rejected.Detail;
+            if (rejected.Reason == CommandError.Unavailable)
+            {
+                _unconfirmed++;
+                error += " The change may still have been applied.";
+            }
+
+            _idsByError.TryAdd(error, new SortedSet<string>(StringComparer.Ordinal));
+            _idsByError[error].Add(id);
         }
     }
 }

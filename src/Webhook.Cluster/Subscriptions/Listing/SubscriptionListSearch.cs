@@ -106,6 +106,17 @@ public sealed class SubscriptionListSearch(
     }
 }
 
+/// <summary>The subscriptions to which an action applies. Only <see cref="All"/> includes cancelled subscriptions.</summary>
+internal enum SubscriptionScope
+{
+    All,
+    Active,
+    Pausable,
+
+    /// <summary>Paused or suspended, or with a retry or a deferred event that is not due yet.</summary>
+    Resumable,
+}
+
 /// <summary>Filters the subscription list.</summary>
 /// <param name="Phase">A phase as returned by <see cref="ParsePhase"/>, or null for all phases.</param>
 /// <param name="Text">
@@ -133,6 +144,9 @@ public sealed record SubscriptionListFilter(
         nameof(Domain.Phase.Waiting),
         nameof(Domain.Phase.Suspended),
     ];
+
+    /// <summary>Leaves out the subscriptions that a bulk action cannot change.</summary>
+    internal SubscriptionScope Scope { get; init; }
 
     private string[] Words =>
     [
@@ -169,6 +183,22 @@ public sealed record SubscriptionListFilter(
 
     internal IQueryable<RowConditions> Apply(IQueryable<RowConditions> rows, IQueryable<string> rejected)
     {
+        if (Scope != SubscriptionScope.All)
+        {
+            rows = rows.Where(r => r.Row.Phase != nameof(Domain.Phase.Cancelled));
+        }
+
+        if (Scope == SubscriptionScope.Pausable)
+        {
+            rows = rows.Where(r => r.Row.Phase != nameof(Domain.Phase.Paused));
+        }
+
+        if (Scope == SubscriptionScope.Resumable)
+        {
+            rows = rows.Where(r =>
+                r.Row.Phase != nameof(Domain.Phase.Idle) || r.IsEndpointFailing || !r.HasFacts || r.Row.Deferred > 0);
+        }
+
         if (Rejected)
         {
             rows = rows.Where(r => rejected.Contains(r.Row.Id));

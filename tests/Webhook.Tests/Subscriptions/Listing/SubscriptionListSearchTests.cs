@@ -184,33 +184,58 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     {
         await _table.UpsertAsync([.. Enumerable.Range(0, 610).Select(i => Row($"id-{i}", i < 600 ? "Idle" : "Paused"))]);
         var reached = new ConcurrentBag<string>();
-        var run = new BulkRun(_search, (id, _) =>
+        var run = new BulkRun(_search, id =>
         {
             reached.Add(id);
             return Task.FromResult(id.EndsWith('4') ? new CommandRejected(CommandError.Conflict, null, "Not this one.") : null);
         });
         await run.RunAsync(new SubscriptionListFilter("Idle"), CancellationToken.None);
         Assert.Equal((600, 600), (reached.Count, reached.Distinct().Count()));
-        Assert.Equal((540, 60, ("Not this one.", 60)), (run.Done, run.Rejected, Assert.Single(run.Errors)));
+        var (error, times, ids) = Assert.Single(run.ListErrors(maxIds: 2));
+        Assert.Equal((540, 60, "Not this one.", 60), (run.Done, run.Rejected, error, times));
+        Assert.Equal(["id-104", "id-114"], ids);
     }
 
     [Fact]
-    public async Task Stopped_bulk_action_leaves_the_remaining_subscriptions_unchanged()
+    public async Task Stopped_bulk_action_counts_the_changes_in_flight_and_starts_no_others()
     {
         await _table.UpsertAsync([.. Enumerable.Range(0, 100).Select(i => Row($"id-{i:000}"))]);
         using var stop = new CancellationTokenSource();
-        var run = new BulkRun(_search, async (id, ends) =>
+        var replies = new TaskCompletionSource<CommandRejected?>();
+        var started = 0;
+        var run = new BulkRun(_search, _ =>
         {
-            if (id == "id-005")
-            {
-                await stop.CancelAsync();
-            }
-
-            ends.ThrowIfCancellationRequested();
-            return null;
+            Interlocked.Increment(ref started);
+            return replies.Task;
         });
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run.RunAsync(new SubscriptionListFilter(), stop.Token));
-        Assert.InRange(run.Done, 0, 99);
+        var running = run.RunAsync(new SubscriptionListFilter(), stop.Token);
+        await Eventually.TrueAsync(() => Volatile.Read(ref started) == 32, "all workers wait for a reply");
+
+        await stop.CancelAsync();
+        replies.SetResult(null);
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
+        Assert.Equal((32, 32), (started, run.Done));
+    }
+
+    [Theory]
+    [InlineData("pause", "deferred,parked,running,suspended,waiting")]
+    [InlineData("resume", "deferred,paused,suspended,waiting")]
+    [InlineData("replay", "parked")]
+    public async Task Bulk_action_selects_only_the_subscriptions_that_it_can_change(string name, string selected)
+    {
+        var facts = new ListedFacts(IsEndpointWorking: true, 0, 0, new(0, null, null), new(null, null));
+        SubscriptionListRow[] rows =
+        [
+            Row("running"), Row("parked", parked: 1), Row("paused", "Paused"), Row("waiting", "Waiting"),
+            Row("suspended", "Suspended"), Row("cancelled", "Cancelled", parked: 1),
+        ];
+        await _table.UpsertAsync(
+            [.. rows.Select(row => row with { Facts = facts }), Row("deferred") with { Facts = facts with { Deferred = 1 } }]);
+
+        var filter = BulkAction.All.Single(action => action.Name == name).NarrowFilter(new());
+
+        Assert.Equal(selected, string.Join(',', (await _search.PageAsync(filter, null, null, 10)).Select(r => r.Id)));
     }
 
     private Task<SubscriptionTotals> CountAsync(DeliveryOptions delivery) =>

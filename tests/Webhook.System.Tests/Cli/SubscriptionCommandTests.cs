@@ -60,6 +60,8 @@ public sealed class SubscriptionCommandTests(SharedNode shared) : IClassFixture<
             "the list shows it as paused",
             seconds: 60);
         Assert.Matches(@"customer-1\t[a-z]+\t127\.0\.0\.1.*\tPaused", listed);
+        Assert.Matches("customer-1", await OkAsync(node, "subscription", "list", "--host", endpoint.Url));
+        Assert.DoesNotMatch("customer-1", await OkAsync(node, "subscription", "list", "--host", "27.0.0.1"));
         Assert.Matches(
             @"link  http://127\.0\.0\.1:\d+/link#[\w-]+\s+valid_until  \d",
             await OkAsync(node, "subscription", "link", "customer-1", "--valid-for", "01:00:00"));

@@ -292,7 +292,8 @@ internal sealed class ImportPlan
 
     private void AddOptions(ImportRow row)
     {
-        if (row.Credentials == StoredCredentials.Keep)
+        // A recovery removes the credentials that its export lacks, so only the export's own secrets are left to keep.
+        if (row.Credentials == StoredCredentials.Keep || (row.Credentials != StoredCredentials.Undecided && _secrets.Count > 0))
         {
             Settings[SettingsChange.KeepCredentialsField] = true;
         }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using System.Text.Json.Nodes;
 using Webhook.Cli;
 using Webhook.Cli.Recovery;
 using Webhook.Cli.Transfer;
@@ -79,11 +80,57 @@ public sealed class HostChangeTests(SharedNode shared) : IClassFixture<SharedNod
     }
 
     [Fact]
+    public async Task The_secrets_in_an_export_follow_an_edited_host_only_if_the_operator_says_so()
+    {
+        using var folder = new TempFolder();
+        var file = System.IO.Path.Combine(folder.Path, "export.json");
+        var row = await ExportWithNewHostAsync();
+        await File.WriteAllTextAsync(file, $"[{row}]");
+
+        Assert.Matches("(?s)Nothing was imported.*Authorization", (await RunAsync("import", file)).Error);
+        var body = $$"""{"callback_url":"{{NewUrl}}","encrypted_secrets":{{row["encrypted_secrets"]}}}""";
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, (await shared.Node.CallAsync(HttpMethod.Put, Path, body)).Status);
+
+        Assert.Equal(0, (await RunAsync("import", file, "--keep-credentials")).Code);
+        await AssertMovedWithCredentialsAsync();
+    }
+
+    [Fact]
+    public async Task A_recovery_gives_a_new_host_the_secrets_in_its_export()
+    {
+        var row = await ExportWithNewHostAsync();
+        using var api = new ApiConnection(shared.Node.Http.BaseAddress!, key: null);
+        using var throttle = new RequestThrottle(TextWriter.Null, TimeProvider.System);
+        var importer = new Importer(api, throttle, discard: false, TextWriter.Null) { IsRecovery = true };
+
+        await importer.ApplyAsync(await importer.PlanAsync(ImportFile.Parse(Encoding.UTF8.GetBytes($"[{row}]"))));
+
+        await AssertMovedWithCredentialsAsync();
+        Assert.NotEqual("Paused", (await shared.Node.GetAsync(Path)).GetProperty("phase").GetString());
+    }
+
+    [Fact]
     public void Only_operators_may_keep_credentials() =>
         Assert.True(SettingsTable.NeedsOperator(SettingsChange.None with { KeepCredentials = true }));
 
     private async Task CreateAsync() =>
         await shared.Node.OkAsync(HttpMethod.Put, Path, $$"""{"callback_url":"{{OldUrl}}","authorization":"Bearer abc"}""");
+
+    private async Task<JsonNode> ExportWithNewHostAsync()
+    {
+        await CreateAsync();
+        JsonNode? row = null;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                var export = JsonNode.Parse((await RunAsync("export", "--output", "json", "--with-secrets")).Output)!;
+                row = export["subscriptions"]!.AsArray().SingleOrDefault(listed => (string?)listed!["id"] == _id);
+                return row is not null;
+            },
+            "the subscription is exported");
+        row!["callback_url"] = NewUrl;
+        return row;
+    }
 
     private async Task AssertMovedWithCredentialsAsync()
     {

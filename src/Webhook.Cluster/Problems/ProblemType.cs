@@ -15,7 +15,7 @@ internal static class ProblemType
     public static readonly IReadOnlyDictionary<string, string> Descriptions = new Dictionary<string, string>
     {
         [Prefix + "malformed-request"] = "400: the request, its query string or its JSON is malformed",
-        [Prefix + "foreign-call"] = "400: a node without API keys accepts only same-origin requests to a loopback host name",
+        [Prefix + "foreign-call"] = "400: a node without API keys accepts only direct, same-origin requests to a loopback host",
         [Prefix + "key-needed"] = "401: the API key is missing or invalid",
         [Prefix + "not-allowed"] = "403: the API key's role does not allow this request",
         [Prefix + "no-such-call"] = "404: unknown route",

@@ -1,5 +1,7 @@
 using System.Net;
+using System.Text.Json;
 using Microsoft.Playwright;
+using Webhook.Delivery;
 using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
@@ -108,6 +110,41 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.By(AriaRole.Button, "Rotate").ClickAsync();
         await Expect(Window.By(AriaRole.Region, "New signing secret")).ToContainTextAsync("whsec_");
         Assert.True((await Customers.ViewAsync("linked-5")).TryGetProperty("previous_secret_until", out _));
+    }
+
+    [Theory]
+    [InlineData("The previous secret, from before that rotation", 0)]
+    [InlineData("The current secret, from that rotation", 1)]
+    public async Task A_second_rotation_asks_which_secret_the_endpoint_uses_and_keeps_it(string choice, int kept)
+    {
+        var id = $"linked-rotated-{kept}";
+        await Customers.CreateAsync(id, Endpoint.UrlOf("well"));
+        Webhook.Domain.Secret[] secrets = [await RotateAsync(), await RotateAsync()];
+        await Window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 664);
+        await Window.OpenPortalAsync(await Customers.LinkAsync(id));
+        await Window.OpenDialogAsync("Settings");
+
+        await Window.By(AriaRole.Button, "Rotate secret").ClickAsync();
+        await Expect(Window.By(AriaRole.Button, "Rotate")).ToBeDisabledAsync();
+        await Window.Labelled(choice).CheckAsync();
+        await Window.AssertAccessibleAsync();
+        await Window.ShootAsync("second-rotation", isWhole: false);
+        await Window.By(AriaRole.Button, "Rotate").ClickAsync();
+
+        await Expect(Window.By(AriaRole.Button, "Copy secret")).ToBeInViewportAsync(new() { Ratio = 1 });
+        await Window.ShootAsync("second-rotation-done", isWhole: false);
+        (await Cluster.Nodes[0].Api.PostAsync($"/v1/subscriptions/{id}/test", null)).EnsureSuccessStatusCode();
+        var post = Assert.Single(Endpoint.All);
+        var timestamp = long.Parse(post.Headers["webhook-timestamp"], null);
+        Assert.Equal(
+            WebhookSignature.Sign([secrets[kept]], post.WebhookId, timestamp, post.Body),
+            post.Headers["webhook-signature"].Split(' ')[1]);
+
+        async Task<Webhook.Domain.Secret> RotateAsync()
+        {
+            using var response = await Cluster.Nodes[0].Api.PostAsync($"/v1/subscriptions/{id}/secret", null);
+            return new(JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("secret").GetString()!);
+        }
     }
 
     [Fact]

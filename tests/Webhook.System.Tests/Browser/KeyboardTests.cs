@@ -36,7 +36,7 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
         await CheckAsync(Confirmation, $"Actions for {Cluster.Nodes[2].ContactPoint}", item: "Leave …");
         await Customers.UntilAsync(id, view => view.GetProperty("parked").GetInt32() == 2, "two events are parked");
         await Window.GoAsync($"/subscriptions/{id}?state=parked");
-        await CheckSubscriptionDialogsAsync();
+        await CheckSubscriptionDialogsAsync(id);
 
         Assert.Equal(FindDialogComponents(), _checked);
         Window.AssertQuiet();
@@ -120,11 +120,18 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
         });
     }
 
-    private async Task CheckSubscriptionDialogsAsync()
+    private async Task CheckSubscriptionDialogsAsync(string id)
     {
         await CheckAsync("SettingsDialog", "Settings", asks: true, prepare: async () =>
         {
             await CheckAsync(Confirmation, "Rotate secret");
+            (await Cluster.Nodes[0].Api.PostAsJsonAsync($"/v1/subscriptions/{id}/secret", new { })).EnsureSuccessStatusCode();
+            await CheckAsync("RotationDialog", "Rotate secret", prepare: async () =>
+            {
+                await AssertFocusIsShownAsync(Dialogs.Last.GetByRole(AriaRole.Button, new() { Name = "Cancel" }));
+                await Dialogs.Last.GetByRole(AriaRole.Radio).First.PressAsync("Space");
+                await Expect(Button("Rotate")).ToBeEnabledAsync();
+            });
             await Dialogs.Locator("details").EvaluateAllAsync<bool[]>("folds => folds.map(fold => fold.open = true)");
             await EnterSecretAsync();
         });

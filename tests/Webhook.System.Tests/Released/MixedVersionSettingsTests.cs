@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Webhook.Delivery;
+using Webhook.Domain;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Released;
@@ -40,6 +42,41 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
             using var response = await PutAsync(current, query, body);
             return response.StatusCode;
         }
+    }
+
+    [Fact]
+    public async Task A_node_of_0_20_refuses_to_keep_the_previous_secret_but_its_actor_does_so_for_a_newer_node()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        var database = await postgres.NewDatabaseAsync();
+        var first = new NodeSetup { Database = database, Program = await ReleasedNode.ProgramOfAsync("0.20.0") };
+        using var old = new NodeProcess(first with { SeedNodes = [first.ContactPoint] });
+        await old.StartAsync();
+        (await PutAsync(old, "", new { callback_url = endpoint.Url })).EnsureSuccessStatusCode();
+        var used = await RotateAsync(old, "secret");
+        await RotateAsync(old, "secret");
+        await using var current = new LocalNode(new NodeSetup { Database = database, SeedNodes = [first.ContactPoint] });
+        await current.StartAsync();
+
+        var (code, _, error) = await CommandRunner.RunAsync(
+            "subscription", "secret", "a", "--keep-previous", "--yes", "--url", $"{first.Url}");
+        Assert.NotEqual(0, code);
+        Assert.Contains("0.21.0", error, StringComparison.Ordinal);
+        var next = await RotateAsync(current, "secret/keep-previous");
+
+        var view = await old.Api.GetFromJsonAsync<JsonElement>("/v1/subscriptions/a");
+        Assert.Contains($":{first.ContactPoint.Split(':')[^1]}", view.GetProperty("node").GetString(), StringComparison.Ordinal);
+        (await old.Api.PostAsJsonAsync("/v1/subscriptions/a/test", new { })).EnsureSuccessStatusCode();
+        var post = Assert.Single(endpoint.All);
+        Assert.Equal(
+            WebhookSignature.Sign([next, used], post.WebhookId, long.Parse(post.Headers["webhook-timestamp"], null), post.Body),
+            post.Headers["webhook-signature"]);
+    }
+
+    private static async Task<Secret> RotateAsync(INode node, string route)
+    {
+        using var response = await node.Api.PostAsJsonAsync($"/v1/subscriptions/a/{route}", new { });
+        return new Secret((await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("secret").GetString()!);
     }
 
     private static Task<HttpResponseMessage> PutAsync(INode node, string query, object body) =>

@@ -57,6 +57,7 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/subscriptions/{id}/preview", "operator"),
         ("POST /v1/subscriptions/{id}/rejections/resolve", "operator"),
         ("POST /v1/subscriptions/{id}/secret", "operator"),
+        ("POST /v1/subscriptions/{id}/secret/keep-previous", "operator"),
         ("POST /v1/subscriptions/{id}/validate", "operator"),
         ("DELETE /v1/subscriptions/{id}", "operator"),
         ("DELETE /v1/subscriptions/{id}/events/{eventId}", "operator"),

@@ -60,6 +60,7 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
         new("POST", "/test", null, NotFound, Cancelled),
         new("POST", "/check", null, NotFound, Cancelled),
         new("POST", "/secret", null, NotFound, "409 conflict"),
+        new("POST", "/secret/keep-previous", null, NotFound, "409 conflict"),
         new("POST", "/contact/verify", """{"email":"it@example.com"}""", NotFound, Cancelled),
         new("POST", "/validate", Settings, "204", "204"),
         new("POST", "/dry-run", Settings, "200", "200"),

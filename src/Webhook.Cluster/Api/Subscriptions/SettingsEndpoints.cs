@@ -22,6 +22,15 @@ internal static class SettingsEndpoints
                 "Generates a new secret and returns it once. For 24 hours, requests are also signed with the previous secret.")
             .Produces<SigningSecretCreated>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
+        // A separate route, because 0.20.0 would ignore a parameter and drop the secret that the caller wants to keep.
+        routes.MapPost("/{id}/secret/keep-previous", ReplaceSecretAsync)
+            .WithName("ReplaceSecret").Requires(Operation.RotateSecret)
+            .WithSummary("Rotate the signing secret again, and keep the previous one")
+            .WithDescription(
+                "Replaces a secret from the last 24 hours that the endpoint never got. That secret stops signing immediately, "
+                    + "and the previous secret signs for 24 more hours. Returns 409 if no previous secret is valid.")
+            .Produces<SigningSecretCreated>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/validate", ValidateAsync)
             .WithName("ValidateSettings").Requires(Operation.Preview)
             .WithSummary("Validate settings")
@@ -47,7 +56,11 @@ internal static class SettingsEndpoints
 
     private static async Task<IResult> CreateSecretAsync(
         string id, Caller caller, SubscriptionOperations operations, CancellationToken cancellation) =>
-        ApiResults.From(await operations.RotateSecretAsync(caller, id, cancellation));
+        ApiResults.From(await operations.RotateSecretAsync(caller, id, keepPrevious: false, cancellation));
+
+    private static async Task<IResult> ReplaceSecretAsync(
+        string id, Caller caller, SubscriptionOperations operations, CancellationToken cancellation) =>
+        ApiResults.From(await operations.RotateSecretAsync(caller, id, keepPrevious: true, cancellation));
 
     private static async Task<IResult> ValidateAsync(string id, HttpContext context, SettingsWriter settings)
     {

@@ -64,7 +64,7 @@ public sealed class BackupCommandTests : IDisposable
     [InlineData("docker stop", ContainerPage, "docker run --rm --interactive", "truncate --size=20000 \"$BACKUP\"")]
     [InlineData(
         "docker stop", ContainerPage, "docker run --rm --interactive", "tar --create --file \"$BACKUP\" --files-from /dev/null")]
-    public async Task Single_node_commands_destroy_neither_the_backup_nor_the_database_when_they_fail(
+    public async Task Single_node_commands_restore_a_recognizable_backup_and_destroy_nothing_when_they_fail(
         string backUp, string restorePage, string restore, string damage)
     {
         var database = NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db"));
@@ -78,6 +78,8 @@ public sealed class BackupCommandTests : IDisposable
         Assert.NotEqual(0, (await _shell.TryAsync(Block(restorePage, restore))).Code);
 
         await AssertSoundAsync(database);
+        Cluster.Clustering.RestoreMarker.MarkSqliteBackup(Path.Combine(_shell.DataFolder, "webhook.db"));
+        Assert.NotEqual("0", (await _shell.RunAsync("sqlite3 volume/webhook.db 'PRAGMA user_version'")).Trim());
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using AsyncKeyedLock;
 
 namespace Webhook.Delivery.Transformations;
@@ -16,6 +17,7 @@ internal enum EvaluationKind
 /// thread pool. If that is not enough, it starts again with the whole budget, which allows hundreds of megabytes. Those costly
 /// evaluations run one at a time on their own thread, and each subscription has one place in their line.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The locks have no wait handle, so there is nothing to release.")]
 public sealed class TransformationScheduler
 {
     private readonly AsyncKeyedLocker<(string SubscriptionId, EvaluationKind Kind)> _quickTurns = new();

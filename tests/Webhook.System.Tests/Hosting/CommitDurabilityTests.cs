@@ -68,7 +68,8 @@ public sealed class CommitDurabilityTests
         var creation = new ClusterCreation(
             settings.Path, Path.Combine(settings.Path, "private"),
             new() { Provider = DatabaseProvider.PostgreSql, ConnectionString = empty.ConnectionString },
-            TextWriter.Null) { KeyBits = 2048 };
+            TextWriter.Null)
+        { KeyBits = 2048 };
         var refusal = await Assert.ThrowsAsync<InvalidSettingsException>(
             () => creation.RunAsync(["akka.ssl.tcp://webhook@a:4053"]));
         Assert.Contains("fsync=off", refusal.Message, StringComparison.Ordinal);

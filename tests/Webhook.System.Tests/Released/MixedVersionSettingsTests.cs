@@ -49,7 +49,7 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var database = await postgres.NewDatabaseAsync();
-        var first = new NodeSetup { Database = database, Program = await ReleasedNode.ProgramOfAsync("0.20.0") };
+        var first = new NodeSetup { Database = database, Program = await ReleasedNode.GetProgramAsync() };
         using var old = new NodeProcess(first with { SeedNodes = [first.ContactPoint] });
         await old.StartAsync();
         (await PutAsync(old, "", new { callback_url = endpoint.Url })).EnsureSuccessStatusCode();

@@ -7,7 +7,6 @@ using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using Webhook.Messages;
 
 namespace Webhook.Tests.Hosting;
 

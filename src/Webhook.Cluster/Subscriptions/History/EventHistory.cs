@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using AsyncKeyedLock;
 using Webhook.Cluster.Actors.Serialization;
@@ -13,6 +14,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// Reads delivered events and past attempts from the journal. It bypasses the actor, so that a long search never delays a
 /// delivery. A search reads at most <paramref name="maxScannedRecords"/> records per page of results.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The locks have no wait handle, so there is nothing to release.")]
 public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 100_000)
 {
     /// <summary>The error detail for an event that is unknown or has expired.</summary>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using AsyncKeyedLock;
 using Webhook.Domain;
@@ -6,6 +7,7 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Compares recently refused events with recently delivered events.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The locks have no wait handle, so there is nothing to release.")]
 public sealed class RefusedEvents(SubscriptionClient client, EventSearch events, EventHistory history)
 {
     /// <summary>The maximum number of events on each side of the comparison.</summary>

@@ -2,9 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Security;
-using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Dashboard.Links;
 

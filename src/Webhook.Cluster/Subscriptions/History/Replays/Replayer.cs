@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using AsyncKeyedLock;
 using Webhook.Cluster.Clustering;
@@ -10,6 +11,7 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Replays events: parked events from the actor's state, delivered and filtered events from the journal.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The locks have no wait handle, so there is nothing to release.")]
 public sealed class Replayer(
     SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown, MemberVersions versions,
     TimeProvider clock, ILogger<Replayer> log)

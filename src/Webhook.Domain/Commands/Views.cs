@@ -160,8 +160,8 @@ public sealed record SubscriptionView(
     public bool Unchanged { get; init; }
 
     /// <summary>
-    /// Only in the response to a settings change: why the saved settings are unlikely to work, which settings a reactivation
-    /// dropped, and which filtered events to replay after a change of the filter. Omitted if there is nothing to report.
+    /// Only in the response to a settings change: why the saved settings are unlikely to work, and which filtered events to
+    /// replay after a change of the filter. Omitted if there is nothing to report.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Warning { get; init; }

@@ -23,7 +23,7 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
     {
         await Customers.CreateAsync("spoken-1", Endpoint.UrlOf("well"), events: 2);
         await Window.OpenPortalAsync(await Customers.LinkAsync("spoken-1"));
-        var search = Window.Page.GetByRole(AriaRole.Searchbox);
+        var search = Window.Page.GetByRole(AriaRole.Searchbox).First;
 
         await search.FillAsync("nobody");
         Assert.StartsWith("No event matches", await _listener.HearAsync("nobody"), StringComparison.Ordinal);

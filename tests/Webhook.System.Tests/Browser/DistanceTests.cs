@@ -41,7 +41,7 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
         await Expect(Window.Text("Changes saved")).ToHaveCountAsync(0);
         await Window.LeaveDialogAsync("Close");
 
-        await Window.Page.GetByRole(AriaRole.Searchbox).ClickAsync();
+        await Window.Page.GetByRole(AriaRole.Searchbox).First.ClickAsync();
         await TypeAsync("ann@");
         await Expect(Window.Page.Locator("url-field.search")).ToHaveAttributeAsync("rendered", "ann@");
         await Expect(Button("Show event lesson-1")).ToHaveCountAsync(0);
@@ -68,7 +68,7 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
 
         await DropAsync(async () =>
         {
-            await Window.Page.GetByRole(AriaRole.Searchbox).FillAsync("nobody");
+            await Window.Page.GetByRole(AriaRole.Searchbox).First.FillAsync("nobody");
             await PressAsync("Enter");
         });
         await Window.SaysAsync("matches “nobody”");

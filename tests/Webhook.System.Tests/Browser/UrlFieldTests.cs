@@ -17,7 +17,7 @@ public sealed class UrlFieldTests(DashboardCluster cluster, Chromium chromium) :
     /// <summary>Slow enough for each keystroke to change the URL, while earlier changes are still in flight.</summary>
     private static readonly LocatorPressSequentiallyOptions Slowly = new() { Delay = 350 };
 
-    private ILocator Search => Window.Page.GetByRole(AriaRole.Searchbox);
+    private ILocator Search => Window.Page.GetByRole(AriaRole.Searchbox).First;
 
     private ILocator Events => Window.Page.Locator("table.events tbody tr");
 

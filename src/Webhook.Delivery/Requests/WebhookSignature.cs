@@ -25,12 +25,15 @@ public static class WebhookSignature
     public static string Sign(IReadOnlyList<Secret> secrets, string webhookId, long unixSeconds, ReadOnlySpan<byte> payload)
     {
         var head = Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{webhookId}.{unixSeconds}."));
-        var signed = new byte[head.Length + payload.Length];
-        head.CopyTo(signed, 0);
-        payload.CopyTo(signed.AsSpan(head.Length));
-        var signing = secrets.Count > 1 ? secrets.Append(secrets[0]) : secrets;
-        return string.Join(' ', signing.Select(s => $"v1,{Convert.ToBase64String(HMACSHA256.HashData(KeyOf(s), signed))}"));
+        byte[] signed = [.. head, .. payload];
+        return secrets is [var only]
+            ? Sign(only, signed)
+            : string.Join(' ', secrets.Concat(secrets.Take(1)).Select(secret => Sign(secret, signed)));
     }
 
-    private static byte[] KeyOf(Secret secret) => Convert.FromBase64String(secret.Value[SecretPrefix.Length..]);
+    private static string Sign(Secret secret, byte[] signed)
+    {
+        var key = Convert.FromBase64String(secret.Value[SecretPrefix.Length..]);
+        return "v1," + Convert.ToBase64String(HMACSHA256.HashData(key, signed));
+    }
 }

@@ -20,7 +20,7 @@ public sealed class LessonOutbox
     private const int MaxSkippedLogged = 100;
 
     /// <summary>A resend since this recently says that nothing is missing.</summary>
-    private static readonly TimeSpan MaxDismissalAge = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxDismissalAge = TimeSpan.FromSeconds(10);
 
     private readonly IReadOnlyList<OutboxTable> _tables;
     private readonly ILogger _logger = NullLogger.Instance;
@@ -314,6 +314,7 @@ public sealed class LessonOutbox
         if (isResolved)
         {
             await table.Checkpoints.SetIncompleteAsync(null, cancellation).ConfigureAwait(false);
+            OutboxLog.NoLongerIncomplete(_logger, table.DatabaseName);
         }
         else
         {

@@ -61,6 +61,10 @@ internal static partial class OutboxLog
     public static partial void StillIncomplete(ILogger logger, string? database);
 
     [LoggerMessage(
+        LogLevel.Warning, "Cleared the status incomplete of the outbox in {Database}, so it deletes expired events again")]
+    public static partial void NoLongerIncomplete(ILogger logger, string? database);
+
+    [LoggerMessage(
         LogLevel.Warning,
         "Failed to delete expired events from lesson_outbox_kept in {Database}; retrying every minute. {Error}")]
     public static partial void PurgeFailed(ILogger logger, string? database, string error);

@@ -62,9 +62,10 @@ public sealed class OutboxLifetimeTests(ServiceDatabases databases) : IClassFixt
     [InlineData(70, true, false)]
     [InlineData(50, true, true)]
     [InlineData(70, false, true)]
+    [InlineData(0.005, true, true)]
     [InlineData(0, false, false)]
     public async Task Resend_that_leaves_out_kept_events_leaves_the_outbox_incomplete_unless_it_starts_now(
-        int sinceHours, bool wasAccepted, bool staysIncomplete)
+        double sinceHours, bool wasAccepted, bool staysIncomplete)
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, TimeSpan.FromDays(2));
         var table = new OutboxTable(database.Connect, TimeSpan.FromDays(2));

@@ -24,7 +24,8 @@ internal sealed class ImportProgress(HistoryFile file)
         if (Stopwatch.GetElapsedTime(_printedAt) >= Interval)
         {
             _printedAt = Stopwatch.GetTimestamp();
-            var percent = file.Percent is { } read ? $" ({read} %)" : "";
+            // The file has been read up to one batch further.
+            var percent = file.Percent is { } read ? $" ({read * nextLine / file.NextLine} %)" : "";
             Console.Error.WriteLine(TerminalText.Escape($"Line {nextLine}{percent}: {status()}"));
         }
     }

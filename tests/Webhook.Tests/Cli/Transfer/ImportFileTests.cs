@@ -30,15 +30,16 @@ public sealed class ImportFileTests
     }
 
     [Theory]
-    [InlineData("id;authorization\na;Schlüssel", "iso-8859-1")]
-    [InlineData("id;authorization\na;Schlüssel", "utf-16")]
-    [InlineData("PK\u0003\u0004\u0014\u00FF", "iso-8859-1")]
-    public void A_workbook_or_a_file_in_another_encoding_is_refused_with_the_fix(string text, string encoding)
+    [InlineData("id;authorization\na;Schlüssel", "iso-8859-1", 2)]
+    [InlineData("id;authorization\na;Schlüssel", "utf-16", 2)]
+    [InlineData("PK\u0003\u0004\u0014\u00FF", "iso-8859-1", 1)]
+    public void A_workbook_or_a_file_in_another_encoding_is_refused_with_the_fix(string text, string encoding, int line)
     {
         var file = ImportFile.Parse(Encoding.GetEncoding(encoding).GetBytes(text));
 
         Assert.Empty(file.Rows);
         Assert.Contains("CSV UTF-8", Assert.Single(file.Errors).Text, StringComparison.Ordinal);
+        Assert.Equal(line, file.Errors[0].Line);
     }
 
     [Fact]

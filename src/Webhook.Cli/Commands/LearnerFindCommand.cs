@@ -25,8 +25,8 @@ internal static class LearnerFindCommand
         {
             Description = "Search only this subscription, which is much faster",
         };
-        var since = TimeOption.Create("--since", "Only events at or after this time, which is faster");
-        var until = TimeOption.Create("--until", "Only events before this time");
+        var since = TimeOption.Create("--since", "Only events received at or after this time, which is faster");
+        var until = TimeOption.Create("--until", "Only events received before this time");
         var after = new Option<string?>("--after") { Description = "Cursor from a search that stopped early" };
         var limit = new Option<int>("--limit")
         {

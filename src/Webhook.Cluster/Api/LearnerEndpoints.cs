@@ -137,8 +137,8 @@ internal static class LearnerEndpoints
     /// <summary>Identifies the learner whose events are listed.</summary>
     /// <param name="Email">The learner's email address (case-insensitive). Give either <c>email</c> or <c>id</c>.</param>
     /// <param name="Id">The learner's id, as in the events' <c>user.id</c>.</param>
-    /// <param name="Since">Only events at or after this time, in ISO 8601 with an offset. Makes the search faster.</param>
-    /// <param name="Until">Only events before this time.</param>
+    /// <param name="Since">Only events received at or after this time, in ISO 8601 with an offset. This is faster.</param>
+    /// <param name="Until">Only events received before this time.</param>
     /// <param name="Limit">The maximum number of events, from 1 to 1,000; 100 by default.</param>
     /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
     /// <param name="Subscription">Searches only this subscription.</param>

@@ -30,7 +30,7 @@ internal static class EventReasons
 
     public static string Delivered(int? status, bool hasPayload) =>
         $"The endpoint accepted this event{(status is { } code ? $" with HTTP {code}" : "")}."
-        + (hasPayload ? "" : " Its payload has expired, so it cannot be replayed.");
+        + (hasPayload ? "" : " Its payload has been deleted, so it cannot be replayed.");
 
     public static string Rejected(RejectedEvent rejected) =>
         rejected.Detail + rejected switch

@@ -4,7 +4,9 @@
   const MAX_RESPONSE_TIME = 3000;
 
   const buttonOf = event => event.target.closest('button:not([data-repeatable]), .mud-menu-item');
-  const stateOf = button => [button.textContent, button.ariaLabel, button.ariaExpanded].join();
+  // A new error answers a click, so the next click is a retry.
+  const errorOf = button => button.closest('.mud-dialog')?.querySelector('.mud-alert-text-error')?.textContent;
+  const stateOf = button => [button.textContent, button.ariaLabel, button.ariaExpanded, errorOf(button)].join();
 
   const ignore = event => {
     event.preventDefault();

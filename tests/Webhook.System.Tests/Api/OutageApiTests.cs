@@ -65,7 +65,7 @@ public sealed class OutageApiTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task History_is_found_behind_later_deliveries_but_not_by_the_next_owner_of_the_id()
+    public async Task History_is_found_behind_later_deliveries_but_not_after_a_reactivation_that_discards()
     {
         _endpoint.Answer = _ => 200;
         foreach (var id in Statuses.Keys)
@@ -88,7 +88,9 @@ public sealed class OutageApiTests : IAsyncLifetime, IDisposable
         foreach (var id in Statuses.Keys)
         {
             var cursor = (await ListFailedAsync(id, "&limit=1")).GetProperty("next");
-            Assert.False((await _node.CreateAsync(id, _endpoint.UrlOf("next-owner"))).TryGetProperty("outages", out _));
+            var reactivated = await _node.OkAsync(
+                HttpMethod.Put, $"/v1/subscriptions/{id}?discard=true", $$"""{"callback_url":"{{_endpoint.UrlOf(id)}}"}""");
+            Assert.False(reactivated.TryGetProperty("outages", out _));
             Assert.Empty((await ListFailedAsync(id)).GetProperty("attempts").EnumerateArray());
             Assert.Empty((await ListFailedAsync(id, $"&after={cursor}")).GetProperty("attempts").EnumerateArray());
         }

@@ -158,26 +158,6 @@ public sealed class RestorePageTests : IDisposable
             seconds: 60);
     }
 
-    [Fact]
-    public async Task A_new_owner_gets_its_exported_settings_from_one_line_of_the_export()
-    {
-        const string Subscription = "/v1/subscriptions/customer-5";
-        await using var node = await ApiNode.StartAsync();
-        var url = node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority);
-        _shell.Variables["WEBHOOK_URL"] = url;
-        await PutBothAsync("""{"callback_url":"https://example.com/hook","authorization":"Bearer 1"}""");
-        await _shell.RunAsync(Block("recovery.md", "mkdir -p"));
-        await PutBothAsync("""{"authorization":null}""");
-
-        await _shell.RunAsync(Block("recovery.md", "{ echo").Replace("http://127.0.0.1:41327", url, StringComparison.Ordinal));
-
-        Assert.True((await node.GetAsync(Subscription)).GetProperty("authorization_set").GetBoolean());
-        Assert.False((await node.GetAsync($"{Subscription}0")).GetProperty("authorization_set").GetBoolean());
-
-        Task PutBothAsync(string json) => Task.WhenAll(
-            node.OkAsync(HttpMethod.Put, Subscription, json), node.OkAsync(HttpMethod.Put, $"{Subscription}0", json));
-    }
-
     private static Task<int> StopAsync(NodeProcess node)
     {
         node.Terminate();

@@ -81,7 +81,7 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
             events.Select(e => e.GetProperty("at").GetDateTimeOffset()));
         foreach (var (eventId, word) in new[]
         {
-            ("bad-1", "no such course"), ("bad-2", "operator"), ("corrected", "200"), ("expired", "expired"),
+            ("bad-1", "no such course"), ("bad-2", "operator"), ("corrected", "200"), ("expired", "deleted"),
             ("invalid", "lesson.title"), ("stuck", "503")
         })
         {

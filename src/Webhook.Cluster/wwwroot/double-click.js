@@ -4,9 +4,9 @@
   const MAX_RESPONSE_TIME = 3000;
 
   const buttonOf = event => event.target.closest('button:not([data-repeatable]), .mud-menu-item');
-  // A new error answers a click, so the next click is a retry.
-  const errorOf = button => button.closest('.mud-dialog')?.querySelector('.mud-alert-text-error')?.textContent;
-  const stateOf = button => [button.textContent, button.ariaLabel, button.ariaExpanded, errorOf(button)].join();
+  // A new message in the dialog, such as an error, answers a click. The next click is then a retry.
+  const answerTo = button => button.closest('.mud-dialog')?.querySelector('.mud-alert[data-announce]')?.textContent;
+  const stateOf = button => [button.textContent, button.ariaLabel, button.ariaExpanded, answerTo(button)].join();
 
   const ignore = event => {
     event.preventDefault();

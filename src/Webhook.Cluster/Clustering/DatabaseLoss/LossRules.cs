@@ -67,7 +67,7 @@ internal static class LossRules
             $"Events may be missing, and so may changes that were made through these nodes or to their subscriptions: {nodes}.";
         return loss switch
         {
-            { Missing: Missing.Nothing } => "The nodes have written everything again, so there is nothing to do.",
+            { Missing: Missing.Nothing } => "The nodes have restored all changes and undelivered events. There is nothing to do.",
             { Missing: Missing.Events } => $"Events may be missing, but no changes. {Resend} {Manual}",
             { IsFinal: false } => $"The repair has not finished, so keep the nodes running. {changes} {Manual}",
             _ => $"{changes} {Resend} {Manual}",

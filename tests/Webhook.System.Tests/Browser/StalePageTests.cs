@@ -30,8 +30,12 @@ public sealed class StalePageTests(DashboardCluster cluster, Chromium chromium) 
     [InlineData("More", "Cancel subscription …")]
     public async Task No_dialog_opens_once_the_id_is_reused(string button, string? item)
     {
-        await CreateAsync("well", events: 1);
+        await Customers.CreateAsync(_id, Endpoint.UrlOf("well"), events: 1);
+        await Customers.UntilAsync(_id, view => view.GetProperty("delivered").GetInt32() == 1, "the event is delivered");
+        await OpenAsync();
+        // A part that is still loading would notice the change, and let the page catch up.
         await Window.By(AriaRole.Button, "Show event lesson-1").WaitForAsync();
+        await Window.SaysAsync("1 in the last");
         await FreezeAsync();
         await Customers.RecreateAsync(_id, Endpoint.UrlOf("next"));
 

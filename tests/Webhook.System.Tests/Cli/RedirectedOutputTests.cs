@@ -33,6 +33,7 @@ public sealed class RedirectedOutputTests(SharedNode shared) : IClassFixture<Sha
     {
         const string payload =
             """{"user":{"name":"Ann","First Name":"Ann"},"lesson":{"id":"1","title":"A","retake_score":120},"Final Grade":1,"completed_at":"soon"}""";
+        await _node.CreateAsync("piped-2", "https://127.0.0.1/hook");
         var (code, _, error) = await CommandRunner.RunWithInputAsync(
             payload, "event", "send", "piped-2", "-", "--url", $"{_node.Http.BaseAddress}");
 

@@ -105,11 +105,13 @@ public sealed class BackupCommandTests : IDisposable
     private static async Task FillAsync(NodeDatabase database)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = new LocalNode(new NodeSetup { Database = database });
+        // Only the end of its process closes all of a node's connections, and so removes SQLite's write-ahead log.
+        using var node = new NodeProcess(new NodeSetup { Database = database });
         await node.StartAsync();
         await node.CreateSubscriptionAsync("customer-1", endpoint.Url, authorization: "Bearer their-token");
         await node.HandOverUntilAcceptedAsync("customer-1", "event-1");
-        await node.StopAsync();
+        node.Terminate();
+        Assert.Equal(0, await node.ExitedAsync());
     }
 
     private async Task AssertSoundAsync(NodeDatabase database)

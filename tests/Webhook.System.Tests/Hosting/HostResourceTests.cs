@@ -50,6 +50,7 @@ public sealed class HostResourceTests
         using var node = new NodeProcess(new NodeSetup
         {
             Launcher = ["prlimit", "--nofile=900:900"],
+            OperatorKey = KeyedNode.OperatorKey,
             Settings = [.. mail.NodeSettings, "--Webhook:Delivery:Timeout=00:05:00"],
         });
         await node.StartAsync();

@@ -20,7 +20,7 @@ public sealed class OperationAccessTests : IAsyncLifetime
     private const string Origin = "https://webhooks.example.com";
 
     /// <summary>Tests of the API cover these, which return no rejection of their own.</summary>
-    private static readonly string[] Unlisted = ["DescribeSilentOutboxesAsync", "ResolveAllAsync"];
+    private static readonly string[] Unlisted = ["DescribeSilentOutboxesAsync", "OptOutAsync", "ResolveAllAsync"];
 
     private readonly List<Row> _rows = [];
     private ScriptedEndpoint _endpoint = null!;

@@ -341,7 +341,8 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         var description = DatabaseFault.Describe(failure);
         Assert.Matches(expected, description);
         Assert.DoesNotContain(spoilt.Server, description, StringComparison.Ordinal);
-        Assert.DoesNotContain(spoilt.UserID, description, StringComparison.Ordinal);
+        // The advice names the product's folder, which has the same name as the user.
+        Assert.DoesNotMatch($"(?<!/etc/){spoilt.UserID}", description);
     }
 
     /// <summary>Kills all other connections to the database and returns their count.</summary>

@@ -67,7 +67,7 @@ public static class GeneratedClientUse
         Assert.Equal(0, (await client.ResolveAllRejectionsAsync(new ResolveAllBody { All = true, Until = "2015-04-28T14:36:22Z" })).Resolved);
         // The list is eventually consistent.
         await UntilAsync(
-            async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false, problem: null))
+            async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false, problem: null, host: null))
                 .Subscriptions.Any(s => s.Id == Id),
             timeout);
         Assert.Equal(Phase.Idle, (await client.ResumeSubscriptionAsync(Id)).Phase);
@@ -88,6 +88,8 @@ public static class GeneratedClientUse
         Assert.Null((await client.PutSubscriptionAsync(Id, null, null, new PutBody { Oauth = withoutScope })).Oauth.Scope);
 
         Assert.StartsWith("whsec_", (await client.CreateSecretAsync(Id)).Secret);
+        await client.CreateSecretAsync(Id);
+        Assert.StartsWith("whsec_", (await client.ReplaceSecretAsync(Id)).Secret);
         await FailsAsync(409, "Idempotency-Key", () => client.HandOverEventAsync(Id, "event-1", Lesson("Another Lesson")));
         await FailsAsync(404, "id", () => client.HandOverEventAsync("nobody", "event-1", Lesson("A Sample Lesson")));
         await FailsAsync(422, "callback_url", () => client.PutSubscriptionAsync(Id, null, null, new PutBody { Callback_url = "nowhere" }));
@@ -97,6 +99,7 @@ public static class GeneratedClientUse
         using var stranger = new HttpClient();
         await FailsAsync(401, "Authorization", () => new WebhookClient(stranger).GetClusterAsync(null));
         Assert.Equal(Phase.Cancelled, (await client.CancelSubscriptionAsync(Id)).Phase);
+        Assert.False((await client.RemoveSubscriptionAsync(Id)).Authorization_set);
     }
 
     /// <summary>Only what is required.</summary>

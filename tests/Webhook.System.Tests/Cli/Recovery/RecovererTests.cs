@@ -228,7 +228,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await node.Services.GetRequiredService<Database>().ReadAsync(connection => connection.ExecuteAsync($"VACUUM INTO '{_backup.File}'"));
 
             await ChangeAsync();
-            await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/unchanged/resume");
+            await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/unchanged/link");
             await ReadAuditLogAsync(latest: "unchanged");
             await AgeAuditLogAsync(TimeSpan.FromMinutes(1));
             (ExportWithoutSecrets, Export) = (await ExportAsync(withSecrets: false), await ExportAsync(withSecrets: true));

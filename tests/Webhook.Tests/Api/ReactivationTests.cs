@@ -87,7 +87,8 @@ public sealed class ReactivationTests(SharedNode shared) : IClassFixture<SharedN
     {
         await CreateCancelledAsync(Protected);
 
-        var export = await shared.Node.OkAsync(HttpMethod.Post, "/v1/export/secrets");
+        // Other tests' subscriptions can fill the first page.
+        var export = await shared.Node.OkAsync(HttpMethod.Post, $"/v1/export/secrets?after={_id[..^1]}");
 
         var row = export.GetProperty("subscriptions").EnumerateArray().Single(s => s.GetProperty("id").GetString() == _id);
         Assert.Equal(["authorization", "secret"], row.GetProperty("encrypted_secrets").EnumerateObject().Select(s => s.Name));

@@ -10,6 +10,7 @@ public sealed class ReleasedLinkTests
         [
             "containers.md", "install.md", "monitoring.md", "operating.md", "outbox.md", "production.md", "quickstart.md",
             "recovery.md", "reverse-proxy.md", "sender.md", "sending.md", "sending-over-http.md", "container-restore.md",
+            "databases.md", "security.md",
         ];
         Assert.All(pages, page => Assert.True(File.Exists(Repository.PathOf("docs", page))));
     }
@@ -22,6 +23,8 @@ public sealed class ReleasedLinkTests
     [InlineData("production.md", "Use a database that already has data")]
     [InlineData("production.md", "IPv6")]
     [InlineData("security.md", "Remoting")]
+    [InlineData("security.md", "Secrets")]
+    [InlineData("databases.md", "Verify the server's certificate")]
     public void A_heading_that_a_message_quotes_exists(string page, string heading) =>
         Assert.Matches($@"\n#+ (\d\. )?{heading}\n", GetPage(page).Text);
 
@@ -38,6 +41,7 @@ public sealed class ReleasedLinkTests
             "webhookrelaydown", "webhookretentionoverdue", "webhookshardingstuck", "webhooksubscriptionsbehind",
             "webhooksubscriptionsmisconfigured", "webhooksubscriptionssuspended", "webhooksummarylagging",
             "webhookundeliveredgrowing", "webhookdeduplicationmemoryfull", "webhooknoderestarting", "webhookemailsfailing",
+            "webhookdatabaselossrepaired", "webhookdatabasenotdurable",
         ];
         Assert.Empty(anchors.Except(GetPage("monitoring.md").Anchors));
     }

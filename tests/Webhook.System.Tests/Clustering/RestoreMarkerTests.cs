@@ -260,11 +260,10 @@ public sealed class RestoreMarkerTests : IAsyncLifetime, IDisposable
         await _node.StartAsync();
     }
 
-    /// <summary>The previous release neither maintains the marker nor clears it.</summary>
     [Theory]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
-    public async Task Upgrade_raises_no_alarm_even_if_the_previous_release_has_run_on_a_restore_after_a_rollback(string provider)
+    public async Task Upgrade_raises_no_alarm_after_the_previous_release_has_recovered_a_restore(string provider)
     {
         await UseAsync(provider);
         var program = await ReleasedNode.GetProgramAsync();
@@ -274,6 +273,9 @@ public sealed class RestoreMarkerTests : IAsyncLifetime, IDisposable
         await _node.StartAsync(Refusal);
         await _node.StopAsync();
 
+        var (code, output, error) = await CommandRunner.RunProgramAsync(
+            "dotnet", _node.Folder, [program, "database", "recover", .. _node.Setup.Arguments(_node.Folder)]);
+        Assert.True(code == 0, output + error);
         await RunPreviousAsync();
 
         await _node.StartAsync();

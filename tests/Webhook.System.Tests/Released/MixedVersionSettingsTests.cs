@@ -13,7 +13,7 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
     private const string NewHost = "https://b.invalid/hook";
 
     [Fact]
-    public async Task An_actor_of_0_20_neither_drops_settings_nor_gives_credentials_away_for_a_newer_node()
+    public async Task An_actor_of_the_previous_release_neither_drops_settings_nor_gives_credentials_away_for_a_newer_node()
     {
         var database = await postgres.NewDatabaseAsync();
         var first = new NodeSetup { Database = database, Program = await ReleasedNode.GetProgramAsync() };
@@ -27,14 +27,11 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
         Assert.Equal(HttpStatusCode.UnprocessableEntity, await StatusAsync("", new { callback_url = "http://a.invalid/hook" }));
         Assert.Equal(HttpStatusCode.OK, await StatusAsync("", new { callback_url = NewHost, keep_credentials = true }));
         (await current.Api.DeleteAsync(new Uri("/v1/subscriptions/a", UriKind.Relative))).EnsureSuccessStatusCode();
-        Assert.Equal(HttpStatusCode.Conflict, await StatusAsync("", new { callback_url = NewHost }));
-        Assert.Equal(HttpStatusCode.Conflict, await StatusAsync("?discard=true", new { callback_url = Url }));
+        Assert.Equal(HttpStatusCode.Conflict, await StatusAsync("", new { callback_url = Url }));
+        Assert.Equal(HttpStatusCode.Created, await StatusAsync("", new { callback_url = NewHost }));
 
-        old.Terminate();
-        await old.ExitedAsync();
-        await Eventually.TrueAsync(
-            async () => await StatusAsync("", new { callback_url = NewHost }) == HttpStatusCode.Created, "the reactivation");
         var view = await current.Api.GetFromJsonAsync<JsonElement>("/v1/subscriptions/a");
+        Assert.Contains($":{first.ContactPoint.Split(':')[^1]}", view.GetProperty("node").GetString(), StringComparison.Ordinal);
         Assert.True(view.GetProperty("authorization_set").GetBoolean());
 
         async Task<HttpStatusCode> StatusAsync(string query, object body)
@@ -45,7 +42,7 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
     }
 
     [Fact]
-    public async Task A_node_of_0_20_refuses_to_keep_the_previous_secret_but_its_actor_does_so_for_a_newer_node()
+    public async Task An_actor_of_the_previous_release_keeps_the_previous_secret_for_a_newer_node()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var database = await postgres.NewDatabaseAsync();
@@ -58,10 +55,6 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
         await using var current = new LocalNode(new NodeSetup { Database = database, SeedNodes = [first.ContactPoint] });
         await current.StartAsync();
 
-        var (code, _, error) = await CommandRunner.RunAsync(
-            "subscription", "secret", "a", "--keep-previous", "--yes", "--url", $"{first.Url}");
-        Assert.NotEqual(0, code);
-        Assert.Contains("0.21.0", error, StringComparison.Ordinal);
         var next = await RotateAsync(current, "secret/keep-previous");
 
         var view = await old.Api.GetFromJsonAsync<JsonElement>("/v1/subscriptions/a");

@@ -1,7 +1,9 @@
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Clustering;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Harness.Nodes;
+using Webhook.Persistence;
 
 namespace Webhook.Tests.Released;
 
@@ -97,10 +99,22 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         }
 
         var database = name == CopyOnMySql ? await new SharedMariaDb().NewDatabaseAsync() : await postgres.NewDatabaseAsync();
-        await (name == "postgresql" ? released.RestoreAsync(database, _folder) : UpgradeAndCopyAsync(released, then, database));
+        await (name == "postgresql" ? RestoreAsync(released, database) : UpgradeAndCopyAsync(released, then, database));
         return await ApiNode.StartAsync(
             _folder, replace, Retention, StatementRetention,
             $"--Webhook:Persistence:Provider={database.Provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
+    }
+
+    /// <summary>Clears the marker instead of running a recovery, whose node would run by today's clock.</summary>
+    private async Task RestoreAsync(ReleasedState released, NodeDatabase target)
+    {
+        await released.RestoreAsync(target, _folder);
+        if (Version.Parse(released.Version) >= new Version(0, 21, 0))
+        {
+            var database = Database.Open(target.Provider, target.ConnectionString);
+            Assert.True(await RestoreMarker.IsRestoredAsync(database, default));
+            await RestoreMarker.ClearAsync(database, default);
+        }
     }
 
     private async Task UpgradeAndCopyAsync(ReleasedState released, DateTimeOffset then, NodeDatabase target)

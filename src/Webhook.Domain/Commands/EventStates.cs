@@ -12,4 +12,11 @@ internal static class EventStates
 
     /// <summary>Accepted, but what followed could not be established.</summary>
     public const string Unknown = "unknown";
+
+    /// <summary>
+    /// The state of an accepted event that is no longer held, and has no record of a delivery, a drop or an erasure. If the
+    /// subscription was restored from memory since the acceptance, a failover may have lost that record.
+    /// </summary>
+    public static string WithoutOutcome(long number, GenerationStart start) =>
+        number > 0 && number <= start.RestoredNumber ? Unknown : Removed;
 }

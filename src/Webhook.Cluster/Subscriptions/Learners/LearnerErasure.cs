@@ -238,6 +238,7 @@ internal sealed class LearnerErasure(
             found.CheckedUntil = found.IsCut ? 0 : checkedUntil;
         }
 
+        found.Start = held.Start;
         held.Events.ForEach(found.Trails.AddHeld);
         return true;
     }
@@ -370,10 +371,11 @@ internal sealed class LearnerErasure(
         /// <summary>What to report.</summary>
         public IEnumerable<ErasedEvent> Events =>
             Trails.Matches
-                .Select(match => new ErasedEvent(subscriptionId, match.Trail.EventId, match.GetState(CheckedUntil), match.At)
-                {
-                    Probable = match.IsProbable,
-                })
+                .Select(match =>
+                    new ErasedEvent(subscriptionId, match.Trail.EventId, match.GetState(Start, CheckedUntil), match.At)
+                    {
+                        Probable = match.IsProbable,
+                    })
                 .Concat(Responses.Where(r => Trails.Find(r.Key) is null)
                     .Select(r => new ErasedEvent(subscriptionId, r.Key, EventStates.Dropped, r.Value)));
 
@@ -384,6 +386,9 @@ internal sealed class LearnerErasure(
 
         /// <summary>See <see cref="LearnerMatch.GetState"/>.</summary>
         public long CheckedUntil { get; set; }
+
+        /// <summary>The subscription's position; null until it has replied.</summary>
+        public GenerationStart? Start { get; set; }
 
         /// <summary>Whether time ran out after the record <see cref="LastRead"/>.</summary>
         public bool IsCut { get; set; }

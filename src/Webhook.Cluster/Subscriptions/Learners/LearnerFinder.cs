@@ -116,7 +116,7 @@ internal sealed class LearnerFinder(
         }
 
         var results = new LearnerResults(id, trails, policy, clock.GetUtcNow());
-        var events = results.Describe(subscription, held?.Start.Record ?? 1, isAnswered && !isCut ? checkedUntil : 0);
+        var events = results.Describe(subscription, held?.Start, isAnswered && !isCut ? checkedUntil : 0);
         return (events.Concat(results.Describe(rejected)), isCut ? read : null, isAnswered);
 
         async Task ReadAsync()

@@ -150,6 +150,28 @@ public sealed class OverlappingActionTests(SharedNode shared) : IClassFixture<Sh
         Assert.Equal("unknown", Assert.Single(await FindAsync(learner, id)).State);
     }
 
+    [Fact]
+    public async Task A_search_an_erasure_and_a_statement_agree_on_a_delivery_that_a_failover_has_lost()
+    {
+        var id = $"restored-{Guid.NewGuid():N}";
+        using var journal = new SimulatedJournal(_node.Services.GetRequiredService<Database>(), id);
+        journal.Now = DateTimeOffset.UtcNow;
+        var accepted = journal.Accept(1);
+        var highest = journal.State.LastRecord;
+        journal.Deliver(accepted);
+        await journal.FailOverAsync(highest);
+        await journal.SaveSnapshotAsync();
+        var learner = new LearnerKey(null, "learner-1");
+
+        var found = Assert.Single(await FindAsync(learner, id));
+        var erasure = await _node.Services.GetRequiredService<LearnerErasure>()
+            .RunAsync(learner, id, after: null, isDryRun: true, _ => Task.CompletedTask, default);
+        var line = Assert.Single(await journal.ReadStatementAsync(SimulatedJournal.Start, journal.Now.AddDays(1)));
+
+        Assert.Equal(("unknown", "unknown", "unknown"), (found.State, Assert.Single(erasure.Value!.Events).State, line.State));
+        Assert.Contains("failover", found.Reason, StringComparison.Ordinal);
+    }
+
     private TService Overtaken<TService, TMessage>(Func<Task> action) =>
         ActivatorUtilities.CreateInstance<TService>(_node.Services, OvertakenClient.Create<TMessage>(_node, action));
 

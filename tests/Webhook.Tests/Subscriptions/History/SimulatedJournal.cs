@@ -143,10 +143,10 @@ internal sealed class SimulatedJournal : IDisposable
     /// <summary>Leaves record numbers unused, for rows that the test inserts itself.</summary>
     public void SkipRecords(long count) => State = State with { LastRecord = State.LastRecord + count };
 
-    public async Task SaveSnapshotAsync()
+    public async Task SaveSnapshotAsync(bool withDiscarded = true)
     {
         await FlushAsync();
-        var snapshot = new SubscriptionSnapshot(State, _discarded);
+        var snapshot = new SubscriptionSnapshot(State, withDiscarded ? _discarded : []);
         await _database.WriteAsync(async connection =>
         {
             var id = new DataParameter("id", PersistenceId);

@@ -105,11 +105,17 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
         { Outcome: { } outcome } ended => new StatementLine(ended, outcome),
         // The event was accepted or delivered while the delivery statement was being read, so report it as undelivered.
         { EventId.Length: > 0 } queued when number > scope.CompleteUntil => new StatementLine(queued, EventFilter.Undelivered),
-        // A dropped or erased event leaves a tombstone without an id, so these records were lost in a failover.
-        { EventId.Length: > 0 } accepted when number <= scope.Start.RestoredNumber => new(accepted, EventStates.Unknown),
-        null when number <= scope.Start.RestoredNumber => new(new EventSummary(number, ""), EventStates.Unknown),
-        _ => new StatementLine(new EventSummary(number, ""), StatementLine.Removed),
+        // The tombstone of a dropped or erased event.
+        { EventId.Length: 0 } => new StatementLine(new EventSummary(number, ""), EventStates.Removed),
+        var accepted => LineWithoutOutcome(number, accepted),
     };
+
+    private StatementLine LineWithoutOutcome(long number, EventSummary? accepted)
+    {
+        var state = EventStates.WithoutOutcome(number, scope.Start);
+        var shown = state == EventStates.Unknown ? accepted : null;
+        return new StatementLine(shown ?? new EventSummary(number, ""), state);
+    }
 
     /// <summary>
     /// Returns the sequence numbers that have no acceptance record, because a failover lost it or version 0.5.0 dropped it. A gap

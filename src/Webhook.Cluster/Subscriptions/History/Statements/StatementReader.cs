@@ -83,11 +83,7 @@ public sealed class StatementReader(JournalReader journal, SubscriptionClient cl
 /// <summary>One event in a delivery statement.</summary>
 /// <param name="Event">The sequence number, id and times.</param>
 /// <param name="State">
-/// <c>delivered</c>, <c>undelivered</c>, <c>parked</c>, <c>filtered</c>, <see cref="Removed"/>, or <c>unknown</c> if a database
-/// failover has lost the outcome.
+/// <c>delivered</c>, <c>undelivered</c>, <c>parked</c>, <c>filtered</c>, <c>removed</c> if the event was dropped, erased or
+/// expired after a cancellation, or <c>unknown</c> if a database failover has lost the outcome.
 /// </param>
-public sealed record StatementLine(EventSummary Event, string State)
-{
-    /// <summary>Dropped, erased, or expired after a cancellation.</summary>
-    public const string Removed = "removed";
-}
+public sealed record StatementLine(EventSummary Event, string State);

@@ -34,6 +34,9 @@ internal static class ClusterCommands
             QueryCommand("show", "List all members", ClusterScreen.Members),
             QueryCommand("status", "Show the status of the node at --url", ClusterScreen.Self),
             QueryCommand("leader", "Show the leader's address", ClusterScreen.Leader),
+            QueryCommand(
+                "losses", "Show whether the database has lost records, and the result of the repair", ClusterScreen.Losses,
+                "/v1/cluster/losses"),
             MemberCommand(
                 "leave", "Remove a member gracefully",
                 "will hand off its subscriptions and exit. It rejoins when it is restarted.", "is leaving the cluster"),
@@ -58,10 +61,10 @@ internal static class ClusterCommands
         return new Command("cluster-sharding", "Inspect cluster sharding") { ApiConnection.Output, regions, stats };
     }
 
-    private static Command QueryCommand(string verb, string description, Action<JsonElement> show)
+    private static Command QueryCommand(string verb, string description, Action<JsonElement> show, string path = MembersPath)
     {
         var command = new Command(verb, description);
-        command.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync(MembersPath), show));
+        command.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync(path), show));
         return command;
     }
 

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 
 namespace Webhook.Cli;
@@ -27,6 +28,32 @@ internal static class ClusterScreen
     {
         var leader = MembersOf(cluster).Find(m => m.GetProperty("leader").GetBoolean());
         Console.WriteLine(leader.ValueKind == JsonValueKind.Object ? leader.GetProperty("address").GetString() : "none");
+    }
+
+    public static void Losses(JsonElement list)
+    {
+        var losses = list.GetProperty("losses").EnumerateArray().ToList();
+        foreach (var loss in losses)
+        {
+            Console.WriteLine(
+                $"The database's loss from {TimeOf(loss, "since")} to {TimeOf(loss, "until")} is {loss.GetProperty("result")}.");
+            ConsoleOutput.Block("  ", loss.GetProperty("explanation").GetString()!);
+        }
+
+        if (losses.Count == 0)
+        {
+            Console.WriteLine(
+                "No running node has reported a loss in the last 24 hours. After a failover to an asynchronous standby, "
+                    + "follow docs/failover-runbook.md.");
+        }
+
+        foreach (var address in list.GetProperty("unanswered").EnumerateArray())
+        {
+            ConsoleOutput.Note($"{address} did not reply, and may have found another loss.");
+        }
+
+        static string TimeOf(JsonElement loss, string name) =>
+            loss.GetProperty(name).GetDateTimeOffset().UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z";
     }
 
     /// <summary>Prints one line per shard region: address, shards, entities.</summary>

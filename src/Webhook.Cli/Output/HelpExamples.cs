@@ -68,6 +68,7 @@ internal static class HelpExamples
         "webhook cluster leave -a 10.1.0.7:4053",
         "webhook cluster status --url https://node-2.example.com",
         "webhook cluster leader",
+        "webhook cluster losses",
         "webhook cluster down -a 10.1.0.7:4053",
         "webhook cluster down-unreachable",
         "webhook cluster-sharding regions",

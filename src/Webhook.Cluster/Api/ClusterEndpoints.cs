@@ -5,7 +5,7 @@ using Webhook.Cluster.Problems;
 
 namespace Webhook.Cluster.Api;
 
-/// <summary><c>/v1/cluster</c>: lists members and shard regions, and removes members (leave and down).</summary>
+/// <summary><c>/v1/cluster</c>: lists members, shard regions and database losses, and removes members.</summary>
 internal static class ClusterEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
@@ -17,6 +17,13 @@ internal static class ClusterEndpoints
                 "Returns the members, and the shards and entities on each node. Pass `regions=false` to list only the members. "
                     + "`regions` is null if the shard regions did not respond.")
             .Produces<ClusterView>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+        routes.MapGet("/losses", ListLossesAsync)
+            .WithName("ListDatabaseLosses").Requires(Operation.ViewStatus)
+            .WithSummary("List the database's losses")
+            .WithDescription(
+                "Returns each period whose records the database has lost, as in a failover, and the result of its repair. A node "
+                    + "reports a loss for 24 hours, or until it restarts.")
+            .Produces<LossList>();
         MapRemoval("/leave", "LeaveCluster", Operation.Leave, "Remove a member gracefully");
         MapRemoval("/down", "DownMember", Operation.Down, "Mark a member as down");
 
@@ -35,6 +42,13 @@ internal static class ClusterEndpoints
         }
 
         return Results.Ok(await cluster.GetViewAsync(withRegions, cancellation));
+    }
+
+    private static async Task<IResult> ListLossesAsync(
+        ClusterInspector cluster, ClusterReports reports, CancellationToken cancellation)
+    {
+        var view = await cluster.GetViewAsync(withRegions: false, cancellation);
+        return Results.Ok(LossList.From(await reports.AskAsync(view, cancellation)));
     }
 
     private static async Task<IResult> RemoveAsync(HttpContext context, ClusterOperations cluster, Operation removal)

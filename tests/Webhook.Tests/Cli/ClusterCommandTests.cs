@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cli;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
@@ -50,6 +51,22 @@ public sealed class ClusterCommandTests
         await FailsAsync(node, "409 address: This is the last member", "cluster", "leave", node.Address);
         await FailsAsync(node, "409 address: A node cannot mark itself", "cluster", "down", node.Address);
         await FailsAsync(node, "409 address: A node cannot mark itself", "cluster", "down", "-a", node.Address);
+    }
+
+    [Fact]
+    public async Task Losses_prints_the_result_and_what_a_repair_does_not_bring_back()
+    {
+        await using var node = await ApiNode.StartAsync();
+        Assert.StartsWith("No running node", await OkAsync(node, "cluster", "losses"), StringComparison.Ordinal);
+        var losses = node.Services.GetRequiredService<DatabaseLosses>();
+        var noon = new DateTimeOffset(2026, 3, 1, 12, 0, 7, TimeSpan.Zero);
+        losses.Report(new DatabaseLoss(noon, noon, IsExact: true));
+        Assert.Matches("from 2026-03-01T12:00:07Z to .* is incomplete", await OkAsync(node, "cluster", "losses"));
+
+        var found = Assert.Single(losses.Results);
+        losses.Update(found, found with { Missing = Missing.Nothing, IsFinal = true });
+
+        Assert.Matches("(?s)is repaired.*rejections.*lesson_outbox", await OkAsync(node, "cluster", "losses"));
     }
 
     [Theory]

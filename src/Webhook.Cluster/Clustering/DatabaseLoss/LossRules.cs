@@ -57,17 +57,34 @@ internal static class LossRules
         return (same.Min(other => other.Since), same.Max(other => other.Until));
     }
 
-    /// <summary>Says what may be missing and what to do, for the log and the overview.</summary>
+    /// <summary>Combines the members' results into one for each loss, which is the worst, oldest first.</summary>
+    public static List<LossResult> Combine(IEnumerable<NodeReport> reports)
+    {
+        var losses = reports.SelectMany(report => report.Losses ?? []).ToList();
+        return
+        [
+            .. losses.GroupBy(loss => Align(loss, losses)).OrderBy(same => same.Key).Select(same =>
+                same.MaxBy(loss => (loss.Missing, loss.IsFinal))! with { Since = same.Key.Since, Until = same.Key.Until }),
+        ];
+    }
+
+    /// <summary>Says what may be missing and what to do, for the log, the overview and the API.</summary>
     public static string Explain(LossResult loss)
     {
         const string Resend = "Outboxes resend their events, and other senders must resend theirs.";
+        const string Repaired =
+            "The nodes have restored all changes and undelivered events, but not the period's history. Its rejections are no "
+            + "longer listed, so a subscription can look healthy although an event was rejected. Outboxes still have those "
+            + "events, in the rows of lesson_outbox that have a reason. The period's deliveries can be missing or unknown in "
+            + "statements and searches, and customers can receive those events again. See WebhookDatabaseLossRepaired in "
+            + "docs/monitoring.md.";
         const string Manual = "See WebhookDatabaseLostRecords in docs/monitoring.md.";
         var nodes = loss.Nodes.Count == 0 ? "all nodes" : string.Join(", ", loss.Nodes);
         var changes =
             $"Events may be missing, and so may changes that were made through these nodes or to their subscriptions: {nodes}.";
         return loss switch
         {
-            { Missing: Missing.Nothing } => "The nodes have restored all changes and undelivered events. There is nothing to do.",
+            { Missing: Missing.Nothing } => Repaired,
             { Missing: Missing.Events } => $"Events may be missing, but no changes. {Resend} {Manual}",
             { IsFinal: false } => $"The repair has not finished, so keep the nodes running. {changes} {Manual}",
             _ => $"{changes} {Resend} {Manual}",

@@ -28,6 +28,8 @@ public sealed record LossResult(DateTimeOffset Since, DateTimeOffset Until)
 
     /// <summary>Whether all members have finished their repair. The result then never changes again.</summary>
     public bool IsFinal { get; init; }
+
+    internal string Result => Missing == Missing.Nothing ? "repaired" : "incomplete";
 }
 
 /// <summary>What may still be missing after a loss. The values are those of the metric <c>webhook.database.loss</c>.</summary>

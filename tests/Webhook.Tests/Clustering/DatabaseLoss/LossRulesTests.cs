@@ -21,6 +21,19 @@ public sealed class LossRulesTests
     private static readonly NodeReport Report =
         new(0, [], [], [], [], [], 0, 0, 0, []) { LastHeartbeat = Reference, Repair = Finished };
 
+    [Fact]
+    public void The_list_has_a_loss_that_only_a_peer_has_found_and_names_silent_members()
+    {
+        var list = LossList.From(new Dictionary<string, NodeReport?>
+        {
+            ["self"] = Report,
+            ["peer"] = Report with { Losses = [Loss] },
+            ["silent"] = null,
+        });
+
+        Assert.Equal(("incomplete", "silent"), (Assert.Single(list.Losses).Result, Assert.Single(list.Unanswered)));
+    }
+
     [Theory]
     [InlineData("has finished", Missing.Nothing, "", true)]
     [InlineData("joined during the period", Missing.Nothing, "", true)]

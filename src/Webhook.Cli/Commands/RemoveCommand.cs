@@ -11,7 +11,9 @@ internal static class RemoveCommand
     {
         var id = ApiPath.SubscriptionArgument();
         var command = new Command(
-            "remove", "Delete a cancelled subscription's settings, secrets, contact, attempts and events; the id stays taken")
+            "remove",
+            "Delete a cancelled subscription's settings, secrets, contact, attempts and events, including delivered ones. The id "
+                + "stays taken, and outboxes keep their own copies of the events")
         {
             id,
             Confirmation.Yes,
@@ -36,8 +38,9 @@ internal static class RemoveCommand
 
             Confirmation.Ask(
                 parsed,
-                $"This permanently deletes the settings, secrets, contact, attempts and delivery statements of {id}, and its "
-                    + $"{current.GetProperty("undelivered")} queued and {current.GetProperty("parked")} parked events.");
+                $"This permanently deletes the settings, secrets, contact, attempts, delivered events and delivery statements "
+                    + $"of {id}, and its {current.GetProperty("undelivered")} queued and {current.GetProperty("parked")} "
+                    + "parked events.");
         }
 
         return await api.PostAsync($"{path}/remove");

@@ -34,7 +34,7 @@ public sealed partial class SubscriptionActor
         {
             case SaveSnapshotSuccess { Metadata.SequenceNr: var sequence }:
                 FailPoint.Reach(FailPoint.BeforeDelete);
-                _machine.SnapshotSaved(sequence);
+                _machine.SnapshotSaved(sequence, Now);
                 break;
             case SaveSnapshotFailure failed:
                 Log.Warning(

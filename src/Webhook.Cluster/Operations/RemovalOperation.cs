@@ -10,10 +10,18 @@ namespace Webhook.Cluster.Operations;
 internal sealed class RemovalOperation(
     OperationRunner runner, SubscriptionClient client, LinkIssuer links, ContactTable contacts, MemberVersions versions)
 {
-    private static readonly Version FirstVersion = new(0, 21, 0);
+    // compat: 0.21
+    /// <summary>An older actor keeps the payloads of delivered and filtered events.</summary>
+    private static readonly Version FirstVersion = new(0, 22, 0);
+
+    private static readonly TimeSpan DeletionTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly CommandRejected Unfinished = new(
         CommandError.Unavailable, null, "The database is unavailable, so the removal is incomplete. Repeat it shortly.");
+
+    private static readonly CommandRejected StillDeleting = new(
+        CommandError.Unavailable, null,
+        "The subscription's events are still being deleted, so the removal is incomplete. Repeat it shortly.");
 
     /// <summary>Cannot be cancelled, because the audit entry needs the reply's list of discarded events.</summary>
     public Task<Result<SubscriptionView>> RunAsync(Caller caller, OperationTarget target)
@@ -36,6 +44,12 @@ internal sealed class RemovalOperation(
             }
 
             discarded = removed.Value.Discarded;
+            var deleted = await client.AskAsync(new RemoveSubscription(target.Id), CancellationToken.None, DeletionTimeout);
+            if (deleted.Rejection is { Reason: not CommandError.Unavailable } reactivated)
+            {
+                return reactivated;
+            }
+
             try
             {
                 await contacts.ClearAsync(target.Id, CancellationToken.None);
@@ -46,7 +60,14 @@ internal sealed class RemovalOperation(
             }
 
             var revoked = await links.RevokeAsync(target.Id, CancellationToken.None);
-            return revoked.IsRejected ? Unfinished : removed.Value.View;
+            if (deleted.IsRejected)
+            {
+                return StillDeleting;
+            }
+
+            // A failover that loses a part of the deletion also loses this commit, so the node notices and deletes again.
+            var isConfirmed = !revoked.IsRejected && await client.ConfirmStateAsync(target.Id, CancellationToken.None) is null;
+            return isConfirmed ? removed.Value.View : Unfinished;
         }
     }
 }

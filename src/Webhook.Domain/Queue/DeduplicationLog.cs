@@ -36,6 +36,9 @@ internal sealed class DeduplicationLog
 
     public int Count { get; private set; }
 
+    /// <summary>False if no entry is lost, which saves a lookup.</summary>
+    public bool MayHaveLost { get; private set; }
+
     public long Bytes => OverheadBytes + ((long)_slots.Length * (Unsafe.SizeOf<Slot>() + sizeof(ushort))) + _ids.Length;
 
     public static DeduplicationLog Create(IReadOnlyList<DeduplicationEntry> entries)
@@ -59,7 +62,9 @@ internal sealed class DeduplicationLog
         var start = IdStart(Count);
         var id = PackedId.Pack(entry.EventId, _ids.AsSpan(start));
         _fingerprints[Count] = Fingerprint(id);
-        _slots[Count] = new Slot(entry.Hash, entry.AcceptedAt.UtcTicks, entry.PayloadRecord, start + id.Length);
+        var record = entry.IsLost ? ~entry.PayloadRecord : entry.PayloadRecord;
+        _slots[Count] = new Slot(entry.Hash, entry.AcceptedAt.UtcTicks, record, start + id.Length);
+        MayHaveLost |= entry.IsLost;
         Count++;
     }
 
@@ -74,6 +79,7 @@ internal sealed class DeduplicationLog
         foreach (var slot in _slots.AsSpan(first..end))
         {
             copy._slots[copy.Count++] = slot with { IdEnd = slot.IdEnd - offset };
+            copy.MayHaveLost |= slot.IsLost;
         }
 
         return copy;
@@ -104,12 +110,21 @@ internal sealed class DeduplicationLog
     private static ushort Fingerprint(ReadOnlySpan<byte> id) => (ushort)XxHash3.HashToUInt64(id);
 
     private DeduplicationEntry EntryAt(int index) =>
-        new(PackedId.Unpack(IdAt(index)), _slots[index].Hash, AcceptedAt(index), _slots[index].PayloadRecord);
+        new(PackedId.Unpack(IdAt(index)), _slots[index].Hash, AcceptedAt(index), _slots[index].PayloadRecord)
+        {
+            IsLost = _slots[index].IsLost,
+        };
 
     private int IdStart(int index) => index == 0 ? 0 : _slots[index - 1].IdEnd;
 
     private ReadOnlySpan<byte> IdAt(int index) => _ids.AsSpan(IdStart(index).._slots[index].IdEnd);
 
+    /// <summary>A lost entry has the complement of its record number, because a flag would enlarge every slot.</summary>
     [StructLayout(LayoutKind.Sequential, Pack = 4)]
-    private readonly record struct Slot(PayloadHash Hash, long AcceptedTicks, long PayloadRecord, int IdEnd);
+    private readonly record struct Slot(PayloadHash Hash, long AcceptedTicks, long Record, int IdEnd)
+    {
+        public bool IsLost => Record < 0;
+
+        public long PayloadRecord => IsLost ? ~Record : Record;
+    }
 }

@@ -43,9 +43,11 @@ public sealed class DeduplicationWindow
     /// <summary>Adds <paramref name="id"/> and evicts up to two of the oldest ids, if they have expired.</summary>
     public DeduplicationWindow Add(DeduplicationEntry id)
     {
+        // The ids that follow a lost event are about to be resent too, so its resend evicts none of them.
+        var isResend = _log is { MayHaveLost: true } && Count < MaxCount && Find(id.EventId) is { IsLost: true };
         var (log, first) = Appendable(id.EventId);
         log.Append(id);
-        var maxFirst = first + MaxEvictedPerEvent;
+        var maxFirst = isResend ? first : first + MaxEvictedPerEvent;
         while (first < maxFirst && HasExpired(log, first, log.Count, id.AcceptedAt))
         {
             first++;
@@ -94,4 +96,10 @@ public sealed class DeduplicationWindow
 /// <param name="Hash">The hash of the accepted payload.</param>
 /// <param name="AcceptedAt">When the event was accepted.</param>
 /// <param name="PayloadRecord">The number of the journal record that contains the payload.</param>
-public sealed record DeduplicationEntry(string EventId, PayloadHash Hash, DateTimeOffset AcceptedAt, long PayloadRecord);
+public sealed record DeduplicationEntry(string EventId, PayloadHash Hash, DateTimeOffset AcceptedAt, long PayloadRecord)
+{
+    /// <summary>
+    /// Whether a failover has lost the event's records. The same payload is then stored again, and any other is still a conflict.
+    /// </summary>
+    public bool IsLost { get; init; }
+}

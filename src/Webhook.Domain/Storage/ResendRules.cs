@@ -6,7 +6,8 @@ namespace Webhook.Domain;
 /// <summary>
 /// Decides what a restored state remembers of the events whose records a failover has lost. An outbox resends all of them. A
 /// delivered or filtered event must then be stored again, since its payload and its history were only in those records. An event
-/// that was dropped, erased or discarded must be a duplicate.
+/// that was dropped, erased or discarded must be a duplicate. Every id keeps its hash, because the sender's database may have
+/// failed over too, and may now give the same ids to other events.
 /// </summary>
 internal static class ResendRules
 {
@@ -15,18 +16,19 @@ internal static class ResendRules
     {
         var state = known.State;
         var removed = state.Removals.Select(removal => removal.Payload.EventId).ToHashSet(StringComparer.Ordinal);
-        var duplicates = state.Deduplication.ByAge
-            .Where(e => e.PayloadRecord <= highest || state.Held.Find(e.EventId) is not null || removed.Contains(e.EventId));
+        var ids = state.Deduplication.ByAge.Select(e => IsLost(e) ? e with { IsLost = true } : e);
         var restored = state with
         {
-            Deduplication = DeduplicationWindow.Restore([.. DiscardedIds(known, highest), .. duplicates]),
+            Deduplication = DeduplicationWindow.Restore([.. DiscardedIds(known, highest), .. ids]),
             RestoredNumber = state.LastNumber,
         };
 
         // The failover has brought back the payloads whose removal it lost.
         var returned = state.Removals.Where(removal => removal.Record > highest).Select(removal => removal.Payload);
-        var former = state.CreationRecord > highest ? known.FormerPayloads : [];
-        return new SubscriptionSnapshot(restored, [.. known.Discarded.Union(returned).Union(former)]);
+        return new SubscriptionSnapshot(restored, [.. known.Discarded.Union(returned).Union(FormerPayloads(known, highest))]);
+
+        bool IsLost(DeduplicationEntry e) =>
+            e.PayloadRecord > highest && state.Held.Find(e.EventId) is null && !removed.Contains(e.EventId);
     }
 
     /// <summary>The state's removals after a drop or an erasure.</summary>
@@ -50,6 +52,17 @@ internal static class ResendRules
         return removals;
     }
 
+    /// <summary>
+    /// What a lost creation has deleted. A removed subscription's records are deleted again even if the removal's own record has
+    /// survived, because their deletion came later.
+    /// </summary>
+    private static IEnumerable<StoredPayload> FormerPayloads(SubscriptionSnapshot known, long highest)
+    {
+        var state = known.State;
+        var former = known.FormerPayloads.Where(payload => state.CreationRecord > highest || payload.IsAllBefore);
+        return RemovalRules.IsRemoved(state.Settings) ? former.Append(StoredPayload.AllBefore(state.CreationRecord)) : former;
+    }
+
     /// <summary>The ids that a lost creation has discarded. A lookup by id must not reach the records before it.</summary>
     private static IEnumerable<DeduplicationEntry> DiscardedIds(SubscriptionSnapshot known, long highest)
     {
@@ -60,7 +73,7 @@ internal static class ResendRules
         }
 
         return known.FormerIds.ByAge.Where(e => state.Deduplication.Find(e.EventId) is null)
-            .Select(e => e with { PayloadRecord = state.CreationRecord });
+            .Select(e => e with { PayloadRecord = state.CreationRecord, IsLost = false });
     }
 }
 

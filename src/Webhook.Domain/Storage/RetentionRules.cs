@@ -26,10 +26,10 @@ public static class RetentionRules
         {
             EventsErased e => [.. e.GetKeys().Select(k => new StoredPayload(k.EventId, StoredPayload.Everywhere) { At = k.At })],
             EventDropped e when before.Held.Find(e.EventId) is { } held => [Stored(held)],
-            SubscriptionCreated when before.Held.Count > 0 =>
-            [
-                .. before.Held.Queued.Values.Concat(before.Held.Parked.Values).Select(WithResponses),
-            ],
+            // The held events are listed too, so that 0.21.0 can finish that part of an interrupted deletion.
+            SubscriptionCreated e when RemovalRules.IsRemoved(e.Settings) =>
+                [StoredPayload.AllBefore(before.LastRecord + 1), .. AllHeld(before)],
+            SubscriptionCreated => [.. AllHeld(before)],
             _ => [],
         };
 
@@ -74,6 +74,9 @@ public static class RetentionRules
         + (since + retention > now
             ? $", so all of them can be replayed until {TimeText.Utc(since + retention)}."
             : $", so those from before {TimeText.Utc(now - retention)} may already have expired.");
+
+    private static IEnumerable<StoredPayload> AllHeld(SubscriptionState state) =>
+        state.Held.Queued.Values.Concat(state.Held.Parked.Values).Select(WithResponses);
 
     private static StoredPayload Stored(QueuedEvent held) => new(held.EventId, held.PayloadRecord);
 

@@ -105,7 +105,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Recreating_after_the_retention_period_starts_empty()
+    public void Recreating_after_the_retention_period_starts_with_an_empty_queue()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -120,6 +120,63 @@ public class GenerationTests
             (Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, discard: false)).View.Generation,
                 subscription.View.Undelivered));
         Assert.IsType<Accepted>(subscription.Accept("a", "another payload"));
+    }
+
+    [Fact]
+    public void Reactivating_after_the_retention_period_keeps_the_history_but_not_the_last_failure()
+    {
+        var subscription = TestSubscription.Suspended();
+        subscription.Cancel();
+        var (start, outages) = (subscription.Durable.CreationRecord, subscription.View.Outages);
+        subscription.Pass(TimeSpan.FromDays(4));
+
+        var stored = Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url));
+
+        Assert.Equal(("#1 a", 0, null), (stored.Discarded, stored.View.Undelivered, stored.View.FailingSince));
+        Assert.Equal(Assert.Single(outages!), Assert.Single(stored.View.Outages!));
+        Assert.Equal(start, subscription.Durable.CreationRecord);
+        // A failover may lose the snapshot but keep the record.
+        Assert.Equal(Dump.Of(subscription.Durable), Dump.Of(TestSubscription.Replayed(subscription.Journal)));
+        Assert.IsType<Accepted>(subscription.Accept("a"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_late_reactivation_is_recorded_only_after_a_snapshot_without_the_expired_events(bool hasSweepFailed)
+    {
+        var subscription = TestSubscription.Suspended();
+        subscription.Cancel();
+        subscription.Pass(TimeSpan.FromDays(4));
+        var records = subscription.Journal.Count;
+        subscription.RefusesSnapshots = true;
+        if (hasSweepFailed)
+        {
+            subscription.Do(new DeleteExpired(TestSubscription.Id, subscription.Now.AddDays(-3)));
+        }
+
+        var rejected = Assert.IsType<CommandRejected>(subscription.Put(url: TestSubscription.Url));
+        Assert.Equal((CommandError.Unavailable, records), (rejected.Reason, subscription.Journal.Count));
+
+        subscription.RefusesSnapshots = false;
+        Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url));
+        var saved = subscription.Snapshot!.State;
+        Assert.Equal((records, 0, 0), (saved.LastRecord, saved.Held.Count, saved.Deduplication.Count));
+    }
+
+    [Fact]
+    public void A_repeated_removal_replies_only_once_the_earlier_records_are_deleted()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Cancel();
+        subscription.HoldsDeletions = true;
+        Assert.IsType<SubscriptionStored>(subscription.Do(new RemoveSubscription(TestSubscription.Id)));
+
+        Assert.Null(subscription.Do(new RemoveSubscription(TestSubscription.Id)));
+        subscription.EndDeletion();
+
+        Assert.Equal(0, subscription.Unanswered);
+        Assert.Single(subscription.Deleted);
     }
 
     [Fact]

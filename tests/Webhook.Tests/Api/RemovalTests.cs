@@ -2,7 +2,10 @@ using System.Net;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Security;
+using Webhook.Domain;
+using Webhook.Domain.Events;
 using Webhook.Persistence;
+using Webhook.Tests.Subscriptions.History;
 
 namespace Webhook.Tests.Api;
 
@@ -42,6 +45,42 @@ public sealed class RemovalTests(SharedNode shared) : IClassFixture<SharedNode>
                 entry => entry.GetProperty("change").GetString() == "remove a former customer"
                     && entry.GetProperty("discarded").GetString() == "#1 queued"),
             "the removal is audited with its discarded event");
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Removing_deletes_delivered_and_filtered_events_even_after_an_earlier_release_has_kept_them(bool isRemoved)
+    {
+        using var journal = new SimulatedJournal(_node.Services.GetRequiredService<Database>(), _id);
+        journal.Now = DateTimeOffset.UtcNow;
+        // More records than one transaction deletes.
+        for (var i = 0; i < 300; i++)
+        {
+            journal.Deliver(journal.Accept(1));
+        }
+
+        var payload = """{"user":{"id":"learner-1"}}"""u8.ToArray();
+        journal.Write(new EventAccepted("filtered", journal.Now, payload) { Number = 301, IsFiltered = true });
+        journal.Write(new SubscriptionCancelled(journal.Now) { RetainedFrom = journal.Now });
+        if (isRemoved)
+        {
+            journal.Write(new SubscriptionCreated(2, new(RemovalRules.Url, null, 1, null, null, null), journal.Now));
+            journal.Write(new SubscriptionCancelled(journal.Now) { RetainedFrom = journal.Now });
+        }
+
+        await journal.SaveSnapshotAsync(withDiscarded: false);
+        Assert.Equal(2, await CountResultsAsync());
+
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/remove");
+
+        Assert.Equal(0, await _node.Services.GetRequiredService<Database>().ReadAsync(connection => connection.ExecuteAsync<long>(
+            $"SELECT COUNT(*) FROM journal WHERE persistence_id = 'subscription-{_id}' AND INSTR(message, 'learner-') > 0")));
+        Assert.Equal(0, await CountResultsAsync());
+
+        async Task<int> CountResultsAsync() =>
+            (await _node.OkAsync(HttpMethod.Post, "/v1/learners/search", $$"""{"id":"learner-1","subscription":"{{_id}}"}"""))
+                .GetProperty("events").GetArrayLength();
     }
 
     [Fact]

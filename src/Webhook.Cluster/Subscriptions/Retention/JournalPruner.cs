@@ -51,6 +51,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
         try
         {
             await CheckSnapshotAsync(deletion);
+            await DeleteRemovedAsync(deletion);
             await DiscardAsync(deletion);
             if (deletion.WrittenBefore is { } time)
             {
@@ -83,6 +84,27 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
         if (found == 0)
         {
             throw new InvalidOperationException($"No snapshot covers record {deletion.UpTo}.");
+        }
+    }
+
+    /// <summary>Deletes the records from before a removal, oldest first, as a sweep does.</summary>
+    private async Task DeleteRemovedAsync(PayloadDeletion deletion)
+    {
+        var id = deletion.SubscriptionId;
+        var end = deletion.Discarded.Where(d => d.IsAllBefore).Select(d => d.PayloadRecord).DefaultIfEmpty().Max();
+        for (var from = 1L; from < end;)
+        {
+            var page = await ReadHeadersAsync(id, from, end - 1, PageSize, summariesBefore: 0);
+            if (page.Count == 0)
+            {
+                return;
+            }
+
+            var (first, last) = (page[0].Record, page[^1].Record);
+            await database.WriteAsync(connection => JournalReader.RecordsOf(connection, id)
+                .Where(r => r.SequenceNumber >= first && r.SequenceNumber <= last)
+                .DeleteAsync());
+            from = last + 1;
         }
     }
 
@@ -287,7 +309,8 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     {
         var everywhere = new HashSet<EventKey>();
         var replayed = new HashSet<(EventKey Key, long Record)>();
-        foreach (var record in deletion.Discarded.GroupBy(d => d.PayloadRecord, d => new EventKey(d.EventId, d.At)))
+        var events = deletion.Discarded.Where(d => !d.IsAllBefore);
+        foreach (var record in events.GroupBy(d => d.PayloadRecord, d => new EventKey(d.EventId, d.At)))
         {
             if (record.Key == StoredPayload.Everywhere)
             {

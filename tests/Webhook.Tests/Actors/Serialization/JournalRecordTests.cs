@@ -154,6 +154,20 @@ public sealed class JournalRecordTests
             "times");
     }
 
+    [Fact]
+    public void Lost_ids_removals_and_expired_reactivations_keep_the_released_manifests()
+    {
+        var ids = Full().Deduplication.ByAge.Select((id, i) => id with { IsLost = i == 0 }).ToList();
+        var snapshot = new SubscriptionSnapshot(
+            Full() with { Deduplication = DeduplicationWindow.Restore(ids) }, [StoredPayload.AllBefore(1)]);
+
+        GoldenFile.Check(JournalRecords.Table, "journal", snapshot, "lost-ids");
+        var expired = new SubscriptionRecreated(Settings, At) { HasExpired = true };
+        GoldenFile.Check(JournalRecords.Table, "journal", expired, "expired");
+        var read = (SubscriptionSnapshot)JournalRecords.Table.Read(JournalRecords.Table.Write(snapshot), "st8");
+        Assert.Equal(ids, read.State.Deduplication.ByAge);
+    }
+
     public static TheoryData<object> RecordsOfReplays() =>
     [
         new ParkedEventReplayed("event-1", At.AddDays(1), Payload) { AcceptedAt = At },

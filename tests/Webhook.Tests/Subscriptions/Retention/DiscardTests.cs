@@ -36,6 +36,26 @@ public sealed class DiscardTests : IDisposable
     }
 
     [Fact]
+    public async Task A_removal_deletes_every_earlier_record_and_leaves_a_sound_journal()
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        using var journal = new SimulatedJournal(database, "a");
+        journal.Deliver(journal.Accept(2));
+        journal.Now += TimeSpan.FromDays(4);
+        await journal.SweepAsync();
+        journal.Deliver(journal.Accept(2));
+        Refuse(journal, journal.Accept(1)[0]);
+        journal.Write(new SubscriptionCreated(2, new(RemovalRules.Url, null, 1, null, null, null), journal.Now));
+        journal.Write(new SubscriptionCancelled(journal.Now) { RetainedFrom = journal.Now });
+
+        await journal.DeleteDiscardedAsync();
+
+        Assert.Equal(2, await database.ReadAsync(connection => connection.ExecuteAsync<long>("SELECT COUNT(*) FROM journal")));
+        var report = await journal.VerifyAsync();
+        Assert.Empty(report.Damage.Concat(report.Warnings));
+    }
+
+    [Fact]
     public async Task Both_payloads_of_an_event_that_version_0_3_replayed_are_deleted()
     {
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);

@@ -11,7 +11,6 @@ namespace Webhook.Cli;
 internal sealed record ApiProblem(string Kind, string? Field, string Detail, string? Code = null, string? Header = null)
 {
     public const string Invalid = "invalid";
-    public const string NoSuchRoute = "no-such-call";
     public const string NotAllowed = "not-allowed";
     public const string SubscriptionNotFound = "subscription-not-found";
     public const string TooLarge = "too-large";

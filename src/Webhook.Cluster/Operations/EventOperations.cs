@@ -64,15 +64,21 @@ internal sealed class EventOperations(
                 return tooLong;
             }
 
+            var stored = await client.AskAsync(new GetSubscription(id), cancellation);
+            if (stored.IsRejected)
+            {
+                return stored.Rejection;
+            }
+
             var payload = eventId is null
-                ? (await client.AskAsync(new GetSubscription(id), cancellation)).Map(_ => SampleLesson.Payload.ToArray())
+                ? SampleLesson.Payload.ToArray()
                 : await search.GetPayloadAsync(id, eventId, cancellation);
             if (payload.IsRejected)
             {
                 return payload.Rejection;
             }
 
-            return await transformations.PreviewAsync(id, expression, payload.Value, eventId, cancellation);
+            return await transformations.PreviewAsync(stored.Value, expression, payload.Value, eventId, cancellation);
         });
 
     public Task<Result<Replayed>> ReplayAsync(

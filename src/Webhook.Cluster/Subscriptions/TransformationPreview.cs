@@ -1,17 +1,33 @@
 using System.Text.Json;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>Previews a payload transformation before it is saved. Used by the API and the dashboard.</summary>
 internal static class TransformationPreview
 {
-    public static Task<Preview> PreviewAsync(
-        this TransformationScheduler scheduler, string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId,
-        CancellationToken cancellation) =>
-        scheduler.RunAsync(
-            id, EvaluationKind.Interactive, budget => Apply(budget, id, expression, payload, eventId), cancellation);
+    /// <summary>A new expression that saving would reject gets that error instead of a result.</summary>
+    public static async Task<Preview> PreviewAsync(
+        this TransformationScheduler scheduler, SubscriptionView stored, string? expression, ReadOnlyMemory<byte> payload,
+        string? eventId, CancellationToken cancellation)
+    {
+        var preview = await RunAsync(budget => Apply(budget, stored.Id, expression, payload, eventId));
+        var change = SettingsRules.Trim(SettingsChange.None with { Transformation = expression });
+        if (preview.Error is not null || change.Transformation.Value == stored.Transformation)
+        {
+            return preview;
+        }
+
+        // Without an event, the preview itself was the check on the sample.
+        var rejection = eventId is null ? null : await RunAsync(budget => ExpressionChecks.Check(budget, change));
+        rejection ??= await RunAsync(budget => ExpressionChecks.CheckNew(budget, change, stored));
+        return rejection is null ? preview : new Preview(null, rejection.Detail, null);
+
+        Task<T> RunAsync<T>(Func<long, T> evaluate) =>
+            scheduler.RunAsync(stored.Id, EvaluationKind.Interactive, evaluate, cancellation);
+    }
 
     /// <summary>
     /// Applies <paramref name="expression"/> to <paramref name="payload"/>; a blank expression returns the payload unchanged.
@@ -39,7 +55,7 @@ internal static class TransformationPreview
 }
 
 /// <summary>The result of applying a transformation to an event.</summary>
-/// <param name="Result">The body that would be sent, or null if the transformation failed.</param>
-/// <param name="Error">Why the transformation failed, or null on success.</param>
+/// <param name="Result">The body that would be sent, or null if there is an error.</param>
+/// <param name="Error">Why the transformation failed or cannot be saved, or null on success.</param>
 /// <param name="Position">The 1-based character position of the error in the expression, or null if unknown.</param>
 public sealed record Preview(JsonElement? Result, string? Error, int? Position);

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using Webhook.Domain;
 
 namespace Webhook.Cli;
@@ -58,7 +59,7 @@ internal static class SubscriptionSetCommand
         };
         var isNew = new Option<bool>("--new")
         {
-            Description = "Fail without changes if the id exists, even as a cancelled subscription",
+            Description = "Add a customer: fail without changes if the id exists, even as a cancelled subscription",
         };
         var pause = new Option<bool>("--pause")
         {
@@ -69,14 +70,14 @@ internal static class SubscriptionSetCommand
         Option[] options =
         [
             callback, authorization, maxInFlight, secret, headers, .. texts.Values, tokenUrl, clientId, clientSecret, scope,
-            audience, discard, keepCredentials, isNew, pause, .. certificates.Options,
+            audience, discard, keepCredentials, isNew, pause, .. certificates.Options, Confirmation.Yes,
         ];
         Array.ForEach(options, command.Add);
 
         command.SetAction(parsed =>
         {
             // Checked here because a command validator's error would hide errors in the id and the options.
-            var settings = command.Options.Except([discard, keepCredentials, isNew, pause]);
+            var settings = command.Options.Except([discard, keepCredentials, isNew, pause, Confirmation.Yes]);
             if (!settings.Any(option => parsed.GetResult(option) is { Implicit: false }))
             {
                 Console.Error.WriteLine($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
@@ -134,13 +135,38 @@ internal static class SubscriptionSetCommand
             var query = parsed.GetValue(discard) is { } discards ? $"?discard={(discards ? "true" : "false")}" : "";
             return ApiConnection.RunAsync(
                 parsed,
-                api =>
-                    api.PutAsync(
+                async api =>
+                {
+                    if (!parsed.GetValue(isNew) && parsed.GetValue(callback) is { } url && Confirmation.IsNeeded(parsed))
+                    {
+                        await ConfirmHostAsync(parsed, api, parsed.GetRequiredValue(id), url);
+                    }
+
+                    return await api.PutAsync(
                         $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}{query}", body,
-                        parsed.GetValue(isNew) ? [("If-None-Match", "*")] : []),
+                        parsed.GetValue(isNew) ? [("If-None-Match", "*")] : []);
+                },
                 SubscriptionOutput.Print);
         });
         return command;
+    }
+
+    private static async Task ConfirmHostAsync(ParseResult parsed, ApiConnection api, string id, string url)
+    {
+        JsonElement current;
+        try
+        {
+            current = await api.GetAsync(ApiPath.ForSubscription(id));
+        }
+        catch (ApiException e) when (e.Problem is { Kind: ApiProblem.SubscriptionNotFound })
+        {
+            return;
+        }
+
+        if (HostChanges.Describe($"{current.GetProperty("callback_url")}", url) is { } change)
+        {
+            Confirmation.Ask(parsed, $"{id} already exists. This moves its deliveries {change}.");
+        }
     }
 
     private static Option<string?> CreateOption(TextSettingField setting) => new($"--{setting.Name.Replace('_', '-')}")

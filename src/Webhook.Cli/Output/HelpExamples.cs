@@ -12,7 +12,7 @@ internal static class HelpExamples
     [
         "webhook demo",
         "webhook demo --cluster --keep-running",
-        "webhook subscription set acme --callback-url https://example.com/hook",
+        "webhook subscription set acme --new --callback-url https://example.com/hook",
         "webhook subscription set acme --authorization -",
         "webhook subscription set acme --oauth-token-url https://login.example.com/oauth/token --oauth-client-id results "
             + "--oauth-client-secret - --oauth-audience https://api.example.com",

@@ -57,7 +57,7 @@ internal static class HostChangeRules
         return new CommandRejected(CommandError.Invalid, field, offersToKeep ? detail + OperatorAdvice : detail) { Code = Code };
     }
 
-    private static bool IsNewHost(string storedUrl, string? givenUrl)
+    public static bool IsNewHost(string storedUrl, string? givenUrl)
     {
         if (Parse(givenUrl) is not { } given)
         {

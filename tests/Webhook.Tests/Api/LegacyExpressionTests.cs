@@ -10,6 +10,8 @@ public sealed class LegacyExpressionTests(SharedNode shared) : IClassFixture<Sha
 
     private readonly string _id = $"merged-{Guid.NewGuid():N}";
 
+    private string Route => $"/v1/subscriptions/{_id}";
+
     [Theory]
     [InlineData("transformation", Ambiguous, true)]
     [InlineData("transformation", "merge(@, {report_card_url: `null`})", true)]
@@ -63,16 +65,81 @@ public sealed class LegacyExpressionTests(SharedNode shared) : IClassFixture<Sha
         Assert.Contains(error, (await CommandRunner.RunAsync(import)).Error, StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(file, $$"""[{{{fields}},"secret_set":false}]""");
-        Assert.Equal(0, (await CommandRunner.RunAsync(import)).Code);
+        var (code, output, _) = await CommandRunner.RunAsync(import);
+        Assert.Equal(0, code);
+        Assert.Contains(error, output, StringComparison.Ordinal);
 
-        var view = await shared.Node.GetAsync($"/v1/subscriptions/{_id}");
+        var view = await shared.Node.GetAsync(Route);
         Assert.Equal(expression, view.GetProperty("transformation").GetString());
         Assert.Equal(HttpStatusCode.OK, (await PutAsync(new { transformation = expression })).Status);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, (await PutAsync(new { transformation = expression + ".user" })).Status);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_expression_that_is_typed_into_an_export_is_rejected_for_an_existing_subscription(bool isCancelled)
+    {
+        await PutAsync(new { callback_url = Url });
+        if (isCancelled)
+        {
+            await shared.Node.OkAsync(HttpMethod.Delete, Route);
+        }
+
+        using var folder = new TempFolder();
+        var file = System.IO.Path.Combine(folder.Path, "rows.csv");
+        await File.WriteAllTextAsync(
+            file, $"id;callback_url;transformation;cancelled;secret_set\n{_id};{Url};{Ambiguous};false;false");
+        string[] options = isCancelled ? ["--apply-state"] : [];
+
+        var (code, _, error) = await CommandRunner.RunAsync(
+            ["subscription", "import", file, "--url", $"{shared.Node.Http.BaseAddress}", .. options]);
+
+        Assert.Equal(1, code);
+        Assert.Contains("merge()", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("merge(@", $"{await shared.Node.GetAsync(Route)}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Ambiguous, 0, null)]
+    [InlineData(Ambiguous, 0, "event-1")]
+    [InlineData("@", 65, null)]
+    [InlineData("{floor: abs(user.custom_fields.Floor)}", 0, "event-1")]
+    public async Task A_preview_and_a_validation_give_the_refusal_that_saving_gives(string inner, int depth, string? eventId)
+    {
+        const string Payload = """
+            {"user":{"id":"7","name":"Ann","custom_fields":{"Floor":2}},"lesson":{"id":"1","title":"Safety"},
+             "completed_at":"2026-01-01T00:00:00Z"}
+            """;
+        var transformation = Nest(inner, depth);
+        await PutAsync(new { callback_url = Url, pause = true });
+        await shared.Node.OkAsync(HttpMethod.Post, $"{Route}/events", Payload, "event-1");
+
+        var (_, preview) = await PostAsync("preview", new { transformation, @event = eventId });
+        var (status, validation) = await PostAsync("validate", new { transformation });
+
+        var refusal = (await PutAsync(new { transformation })).Body.GetProperty("detail").GetString();
+        Assert.Equal(JsonValueKind.Null, preview.GetProperty("result").ValueKind);
+        Assert.Equal(refusal, preview.GetProperty("error").GetString());
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, status);
+        Assert.Equal(refusal, validation.GetProperty("detail").GetString());
+    }
+
+    [Fact]
+    public async Task A_stored_expression_can_be_previewed_and_validated()
+    {
+        await PutAsync(new { callback_url = Url, transformation = Ambiguous, allow_legacy_expressions = true });
+        var body = new { transformation = $" {Ambiguous}\n" };
+
+        Assert.Equal(JsonValueKind.Object, (await PostAsync("preview", body)).Body.GetProperty("result").ValueKind);
+        Assert.Equal(HttpStatusCode.NoContent, (await PostAsync("validate", body)).Status);
+    }
+
+    private Task<(HttpStatusCode Status, JsonElement Body)> PostAsync(string action, object body) =>
+        shared.Node.CallAsync(HttpMethod.Post, $"{Route}/{action}", JsonSerializer.Serialize(body));
+
     private static string Nest(string expression, int depth) => new string('(', depth) + expression + new string(')', depth);
 
     private Task<(HttpStatusCode Status, JsonElement Body)> PutAsync(object body) =>
-        shared.Node.CallAsync(HttpMethod.Put, $"/v1/subscriptions/{_id}", JsonSerializer.Serialize(body));
+        shared.Node.CallAsync(HttpMethod.Put, Route, JsonSerializer.Serialize(body));
 }

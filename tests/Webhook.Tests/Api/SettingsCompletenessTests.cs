@@ -246,7 +246,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             await ExportCommand.WriteAsync(_api, _throttle, output, isJson, withSecrets);
             var file = ImportFile.Parse(output.ToArray());
             file = file with { Rows = [file.Rows.Single(row => ImportPlan.IdOf(row) == id)] };
-            var importer = new Importer(_api, _throttle, discard: false, TextWriter.Null);
+            var importer = new Importer(_api, _throttle, discard: false, TextWriter.Null) { AppliesExportedState = true };
             if (!withSecrets)
             {
                 Assert.Empty((await importer.PlanAsync(file))[0].Steps);

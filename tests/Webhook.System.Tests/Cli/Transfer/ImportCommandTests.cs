@@ -162,7 +162,8 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
         await PutAsync(node, "plain-2?discard=false", new { callback_url = $"{Url}/former" });
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/plain-3/pause");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/plain-4");
-        Assert.DoesNotContain("secrets again", (await ImportAsync(node, json)).Output, StringComparison.Ordinal);
+        var (_, output, _) = await ImportAsync(node, json, "--apply-state");
+        Assert.DoesNotContain("secrets again", output, StringComparison.Ordinal);
         Assert.Equal(json, await ExportAsync(node, "--output", "json"));
 
         await using var empty = await ApiNode.StartAsync();

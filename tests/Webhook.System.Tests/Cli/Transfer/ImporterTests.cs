@@ -343,7 +343,7 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         Assert.Contains("writable", error.Message, StringComparison.Ordinal);
     }
 
-    private Importer CreateImporter() => new(_api, _throttle, discard: null, TextWriter.Null);
+    private Importer CreateImporter() => new(_api, _throttle, discard: null, TextWriter.Null) { AppliesExportedState = true };
 
     private Task<IReadOnlyList<ImportPlan>> PlanAsync(string text) => CreateImporter().PlanAsync(ImportFile.Parse(Encoding.UTF8.GetBytes(text)));
 

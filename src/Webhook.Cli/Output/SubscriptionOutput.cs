@@ -80,6 +80,15 @@ internal static class SubscriptionOutput
             var due = FormatValue("due_at", retry.GetProperty("due_at"));
             var number = $"{Text(retry.GetProperty("number"))} of {Text(retry.GetProperty("of"))}";
             fields.Add(("retry", due.Length == 0 ? number : $"{number}, due {due}"));
+            if (retry.TryGetProperty("late_until", out var until))
+            {
+                fields.Add(("late_retries", $"until at least {Utc(until.GetDateTimeOffset())}"));
+            }
+            else if (retry.TryGetProperty("late_ended_at", out var ended))
+            {
+                fields.Add(("late_retries", $"none left; the last one failed at {Utc(ended.GetDateTimeOffset())}"));
+            }
+
             fields.Add(("last_error", Text(retry.GetProperty("last_error"))));
         }
 

@@ -195,6 +195,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                     view.Phase == Phase.Suspended
                         ? $"{host} has not accepted any events{since}, so we have suspended delivery."
                         : $"{host} has not accepted any events{since}. We are still retrying.",
+                    .. DescribeLateRetries(view, now),
                     "Queued events are kept and can be delivered once your endpoint is fixed."
                         + (view.Full
                             ? ""
@@ -202,6 +203,25 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 ],
                 "View details and retry"),
         };
+    }
+
+    private static string[] DescribeLateRetries(SubscriptionView view, DateTimeOffset now)
+    {
+        const string Restart = "nothing is sent until a new event arrives or you choose Retry now.";
+        if (view.Retry?.LateEndedAt is { } ended)
+        {
+            return [$"Our last retry failed on {Format(ended)}. From now on, {Restart}"];
+        }
+
+        if (view is not { Retry.LateUntil: { } until, NextDueAt: { } due })
+        {
+            return [];
+        }
+
+        var next = due > now ? $"We will retry on {Format(due)}" : "We will retry shortly";
+        return due < until && now < until
+            ? [$"{next}, and then at growing intervals until at least {Format(until)}. After the last retry, {Restart}"]
+            : [$"{next}, for the last time. If that fails, {Restart}"];
     }
 
     private static string MessageOf(SubscriptionView view, ProblemKind kind) =>

@@ -24,7 +24,7 @@ public enum CustomerNotice
 
 /// <summary>Tracks the emails sent to a customer about an outage.</summary>
 /// <param name="NotifiedAt">When the first email was sent.</param>
-/// <param name="Messages">The number of outage emails sent, including reminders.</param>
+/// <param name="Messages">The number of outage emails sent, including reminders and skipped reminders.</param>
 public sealed record CustomerOutage(DateTimeOffset NotifiedAt, int Messages)
 {
     /// <summary>When deliveries were first seen to succeed again; null while the endpoint is down.</summary>
@@ -89,7 +89,9 @@ public static class CustomerNotices
         };
         if (isDown)
         {
-            return Remind(known with { RecoveringSince = null }, now);
+            // Reminders wait for the last late retry. Until then, the first email is still true.
+            var down = known with { RecoveringSince = null };
+            return facts is { Phase: Phase.Suspended, DueAt: not null } ? (null, down) : Remind(down, now);
         }
 
         if (facts.FailingSince is not null)
@@ -141,10 +143,12 @@ public static class CustomerNotices
         return new[] { client, trusted }.Max();
     }
 
-    private static (CustomerNotice? Notice, CustomerOutage? After) Remind(CustomerOutage known, DateTimeOffset now) =>
-        known.Messages <= Reminders.Length && now - known.NotifiedAt >= Reminders[known.Messages - 1]
-            ? (CustomerNotice.OutageReminder, known with { Messages = known.Messages + 1 })
-            : (null, known);
+    /// <summary>If both reminders are due, one email stands for both.</summary>
+    private static (CustomerNotice? Notice, CustomerOutage? After) Remind(CustomerOutage known, DateTimeOffset now)
+    {
+        var due = 1 + Reminders.Count(delay => now - known.NotifiedAt >= delay);
+        return due > known.Messages ? (CustomerNotice.OutageReminder, known with { Messages = due }) : (null, known);
+    }
 
     /// <summary>
     /// How long deliveries must succeed before the outage counts as over. The time quadruples after each brief recovery, so that

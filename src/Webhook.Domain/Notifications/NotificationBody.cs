@@ -43,12 +43,15 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
                 new NotificationData(
                     subscriptionId, a.Host, a.EventId, a.Status, a.Reason, a.Attempts, a.Outage?.Since.UtcDateTime,
                     a.Outage?.Suspensions, a.Undelivered, a.Parked, a.Limit, a.Bytes,
-                    a.Bytes is null ? null : DeliveryPolicy.MaxBytes, NextStep(a.Type))),
+                    a.Bytes is null ? null : DeliveryPolicy.MaxBytes, a.NextDueAt?.UtcDateTime, NextStep(a))),
             NotificationJson.Default.NotificationBody);
 
-    private static string? NextStep(string type) =>
-        type switch
+    private static string? NextStep(OperatorNotification notification) =>
+        notification.Type switch
         {
+            NotificationTypes.Suspended when notification.NextDueAt is not null =>
+                "Queued events are kept, and retried at growing intervals. A new event, a settings change, a resume or a replay "
+                + "restarts delivery sooner.",
             NotificationTypes.Suspended =>
                 "Queued events are kept. Delivery restarts on a new event, a settings change, a resume or a replay.",
             NotificationTypes.Recovered => "Queued events are being delivered, oldest first.",
@@ -92,6 +95,7 @@ internal sealed record NotificationData(
     int? EventsLimit,
     long? Bytes,
     long? BytesLimit,
+    DateTime? NextDueAt,
     string? Next);
 
 [JsonSourceGenerationOptions(

@@ -64,6 +64,7 @@ internal static class NotificationRules
         var notification = CreateForAttempt(after, NotificationTypes.Suspended, e.At, e.Attempt) with
         {
             Attempts = (before.Retry?.Number ?? 0) + 1,
+            NextDueAt = e.LateRetries?.Wait?.Until,
             Outage = outage,
         };
         return Enqueue(after, after.Notifications with { Outage = outage }, notification);

@@ -30,6 +30,9 @@ public sealed record OperatorNotification(long Sequence, string Type, DateTimeOf
     /// <summary>The outage that the notification belongs to.</summary>
     public Outage? Outage { get; init; }
 
+    /// <summary>When a suspension's first late retry is due; null without late retries.</summary>
+    public DateTimeOffset? NextDueAt { get; init; }
+
     /// <summary>The queue's event limit.</summary>
     public int? Limit { get; init; }
 
@@ -54,7 +57,7 @@ public sealed record Outage(DateTimeOffset Since, int Suspensions)
 /// </summary>
 public static class NotificationTypes
 {
-    /// <summary>The last retry failed.</summary>
+    /// <summary>The last regular retry failed.</summary>
     public const string Suspended = "subscription.suspended";
 
     /// <summary>The first event was delivered after a suspension.</summary>

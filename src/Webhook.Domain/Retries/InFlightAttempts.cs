@@ -108,7 +108,7 @@ public sealed record InFlightAttempts
         {
             WriteFailureBackoff = WriteFailureBackoff is { } hold && hold.Until <= until ? null : WriteFailureBackoff,
             Throttle = Throttle.EndPause(until),
-            DueEpoch = state.Retry is { } retry && retry.Wait.Until <= until ? state.RetryEpoch : DueEpoch,
+            DueEpoch = state.RetryWait?.Until <= until ? state.RetryEpoch : DueEpoch,
             DuePositions = DuePositions.Union(
                 state.Held.Deferred.TakeWhile(deferred => deferred.Until <= until)
                     .Concat(

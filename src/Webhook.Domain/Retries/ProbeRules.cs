@@ -28,6 +28,16 @@ internal static class ProbeRules
         return Prefer(candidates, queued => !overtakingGood.Contains(queued.Position)).LastOrDefault();
     }
 
+    /// <summary>
+    /// The events whose last attempt is longest ago, as far as <paramref name="attempts"/> shows. Late retries need this to vary
+    /// their probes, because passivation forgets <see cref="Throttle.FailedProbes"/>.
+    /// </summary>
+    public static List<QueuedEvent> LeastRecentlyTried(List<QueuedEvent> due, IEnumerable<AttemptRecord> attempts)
+    {
+        var tried = attempts.Select(attempt => attempt.EventId).ToList();
+        return due.GroupBy(queued => tried.LastIndexOf(queued.EventId)).MinBy(group => group.Key)?.ToList() ?? [];
+    }
+
     /// <summary>Returns the events that meet the condition, or all of them if none does.</summary>
     private static List<QueuedEvent> Prefer(List<QueuedEvent> events, Predicate<QueuedEvent> condition) =>
         events.FindAll(condition) is { Count: > 0 } preferred ? preferred : events;

@@ -106,6 +106,12 @@ public static class StatusRules
             return true;
         }
 
+        if (view.Phase == Phase.Suspended)
+        {
+            // A late retry may well be overdue, and the endpoint has used up its regular retries.
+            return false;
+        }
+
         var cutoff = now - (policy.Timeout * MaxTimeoutsPerFailure);
         return view.NextDueAt < cutoff && attempts.All(attempt => attempt.EndedAt < cutoff);
     }

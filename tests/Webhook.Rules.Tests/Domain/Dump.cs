@@ -19,6 +19,7 @@ internal static class Dump
         text.AppendLine($"{state.Notifications.Outage} {state.Notifications.NearlyFullOf} {state.Notifications.OperatorsSince}")
             .AppendJoin('\n', state.Notifications.Waiting)
             .AppendLine();
+        text.AppendLine($"{state.LateRetries}");
         text.AppendLine($"{state.Outages?.Open} {string.Join(' ', state.Outages?.Ended ?? [])}");
         foreach (var (place, held) in state.Held.Queued.Concat(state.Held.Parked))
         {

@@ -135,6 +135,37 @@ public sealed class DatabaseFailoverTests
         Assert.Null(LostSince(node));
     }
 
+    [Fact]
+    public async Task Late_retries_continue_on_a_standby_that_lacks_the_latest_one()
+    {
+        await using var primary = await PostgresServer.StartNewAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        await using var node = new LocalNode(new NodeSetup
+        {
+            Database = primary.Database,
+            Settings =
+            [
+                "--Webhook:Cluster:PassivateAfter=1s", "--Webhook:Delivery:Interval=2s", "--Webhook:Delivery:Retries=0",
+                "--Webhook:Delivery:RetrySuspendedFor=1h",
+            ],
+        });
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync(Customer, endpoint.UrlOf(Customer));
+        await node.HandOverUntilAcceptedAsync(Customer, "first");
+        await AwaitPassivationAsync(posts: 1);
+        await using var standby = await primary.StartStandbyAsync();
+        await standby.StopAsync();
+        await AwaitPassivationAsync(posts: endpoint.All.Count + 1);
+
+        await primary.FailOverToAsync(standby, TimeSpan.Zero);
+        endpoint.Answer = _ => 200;
+
+        await Eventually.TrueAsync(() => endpoint.Has(Customer, "first"), () => $"a late retry:\n{node.Output}", Timeout);
+
+        Task AwaitPassivationAsync(int posts) => Eventually.TrueAsync(
+            async () => endpoint.All.Count >= posts && await CountActorsAsync(node) == 0, () => "passivation", Timeout);
+    }
+
     /// <summary>Starts a node on which the customer is waiting for a retry, and its neighbour is passivated.</summary>
     private static async Task<LocalNode> StartAsync(NodeDatabase database, ScriptedEndpoint endpoint)
     {

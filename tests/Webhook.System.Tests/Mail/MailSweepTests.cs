@@ -4,11 +4,13 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using MimeKit;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
@@ -442,6 +444,35 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
             using var opened = await browser.SubmitAsync("/link", "/link", ("token", link.Split('#')[1]));
             Assert.Equal(HttpStatusCode.Redirect, opened.StatusCode);
         }
+    }
+
+    [Fact]
+    public async Task With_late_retries_an_endpoint_that_is_down_for_two_days_gets_its_event_and_one_outage_email()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        string[] settings = ["--Webhook:Delivery:Retries=0", "--Webhook:Delivery:RetrySuspendedFor=3d", .. server.NodeSettings];
+        foreach (var (hours, posts) in new[] { (0, 1), (2, 2), (25, 3), (48, 4) })
+        {
+            var clock = new LaterClock(TimeSpan.FromHours(hours));
+            endpoint.Answer = _ => hours < 48 ? 500 : 200;
+            await using var node = await ApiNode.StartAsync(_folder, clock.AddTo, settings);
+            await node.Services.GetRequiredService<MailSweep>().StopAsync(CancellationToken.None);
+            if (hours == 0)
+            {
+                await SuspendAsync(node, "customer-1", endpoint, "engineer@customer.example.com");
+            }
+
+            var wake = node.Services.GetServices<IHostedService>().OfType<WakeSweep>().Single();
+            await wake.RunOnceAsync(CancellationToken.None);
+            await endpoint.CountAsync(posts);
+            await ListedAsync(node, row => row.DueAt > clock.GetUtcNow() || row.Undelivered == 0, "the attempt is recorded");
+            await SweepAsync(node, clock.Later + Minute);
+        }
+
+        Assert.True(endpoint.Has("hook", "first"));
+        Assert.Equal(4, endpoint.All.Count);
+        Assert.Contains("We will retry on", Assert.Single(await server.MailsAsync()).TextBody, StringComparison.Ordinal);
     }
 
     private async Task<ApiNode> StartAsync(EximServer server, bool isPostgreSql = false, params string[] settings)

@@ -9,7 +9,7 @@ public sealed class ReaderViewTests
 {
     /// <summary>These types are filtered as a whole, so a new field would reach readers. Check it in <see cref="ReaderView"/>, then list it here.</summary>
     [Theory]
-    [InlineData(typeof(RetryView), "DueAt ErrorKind LastError Number Of")]
+    [InlineData(typeof(RetryView), "DueAt ErrorKind LastError LateEndedAt LateUntil Number Of")]
     [InlineData(typeof(OAuthView), "Audience ClientId Scope TokenUrl")]
     [InlineData(typeof(CertificateView), "ExpiresAt Issuer Pem Subject")]
     [InlineData(

@@ -254,6 +254,18 @@ public sealed class AlertsTests
 
     private static Dictionary<string, int> With(string problem, int subscriptions = 1) => new() { [problem] = subscriptions };
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void Overdue_late_retries_raise_no_alert_and_do_not_count_as_failed(int scheduled)
+    {
+        var suspended = new PhaseCount(1, 1, 0, Overdue: scheduled, LateRetries: scheduled);
+        var totals = new SubscriptionTotals(new Dictionary<string, PhaseCount> { ["Suspended"] = suspended }, 9_000);
+
+        var alert = Assert.Single(In(Overview(totals with { Problems = With("suspended") })));
+        Assert.Equal(scheduled == 0, alert.Text.Contains("all retries failed", StringComparison.Ordinal));
+    }
+
     private static IReadOnlyList<Alert> In(OverviewData overview) => Alerts.From(overview);
 
     private static MemberView Member(string address) => new(address, [], "Up", true, "0.1.0", false);

@@ -366,6 +366,29 @@ public sealed class DeliveryStatusTests
         Assert.Equal(NotSent, Lead(parked with { ParkedReason = Attempt(Outcome.TransformationFailed, null, NotSent) }, []).Explanation);
     }
 
+    [Theory]
+    [InlineData(60, "^Retries continue")]
+    [InlineData(-60, "^Retries continue")]
+    [InlineData(null, "^All retries failed")]
+    public void A_suspension_says_whether_retries_continue_even_if_one_is_overdue(int? dueInMinutes, string pattern)
+    {
+        var view = View(Phase.Suspended) with
+        {
+            Undelivered = 1,
+            NextDueAt = dueInMinutes is { } minutes ? Now.AddMinutes(minutes) : null,
+            Retry = new RetryView(3, 3, null, "HTTP 500"),
+        };
+        Assert.Matches(pattern, Lead(view, []).Next);
+    }
+
+    [Fact]
+    public void A_failing_subscription_announces_its_late_retries()
+    {
+        var view = View(Phase.Waiting) with { Undelivered = 1, Retry = new RetryView(1, 3, Now.AddMinutes(5), "HTTP 500") };
+        var status = Describe(view, [], Policy with { RetrySuspendedFor = TimeSpan.FromDays(4) })[0];
+        Assert.Contains("for 4 days", status.Next, StringComparison.Ordinal);
+    }
+
     private static IReadOnlyList<DeliveryStatus> Describe(SubscriptionView view, AttemptRecord[] attempts, DeliveryPolicy? policy = null) =>
         DeliveryStatus.From(StatusRules.AddTo(view, Policy, Now), attempts, policy ?? Policy, Now);
 

@@ -127,6 +127,8 @@ public sealed class OptionsTests
     [InlineData("Delivery:Interval", "1.00:00:01")]
     [InlineData("Delivery:Retries", "-1")]
     [InlineData("Delivery:Retries", "21")]
+    [InlineData("Delivery:RetrySuspendedFor", "-00:00:01")]
+    [InlineData("Delivery:RetrySuspendedFor", "30.00:00:01")]
     [InlineData("Delivery:Timeout", "00:00:00.099")]
     [InlineData("Delivery:Timeout", "00:05:00.001")]
     [InlineData("Delivery:MaxInFlightPerNode", "0")]

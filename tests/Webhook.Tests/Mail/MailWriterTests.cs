@@ -59,6 +59,22 @@ public sealed class MailWriterTests
         Assert.Contains(TimeText.Utc(Now.AddDays(1)), mail.TextBody, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1, 72, null, "retry on 31 January 2026, 10:00 UTC.*until at least 3 February 2026, 09:00 UTC")]
+    [InlineData(-1, 72, null, "retry shortly.*until at least")]
+    [InlineData(5, 2, null, "14:00 UTC, for the last time")]
+    [InlineData(null, null, -1, "last retry failed on 31 January 2026, 08:00 UTC")]
+    [InlineData(null, null, null, "suspended delivery\\.\\s+Queued events are kept")]
+    public void The_email_about_a_suspension_says_which_late_retries_are_left(int? due, int? until, int? ended, string pattern)
+    {
+        var retry = new RetryView(3, 3, null, "HTTP 422") { LateUntil = InHours(until), LateEndedAt = InHours(ended) };
+        var view = View with { Phase = Phase.Suspended, Undelivered = 1, NextDueAt = InHours(due), Retry = retry };
+        using var mail = Write(CustomerNotice.Outage, view, Refusal);
+        Assert.Matches(pattern, mail.TextBody!.ReplaceLineEndings(" "));
+
+        static DateTimeOffset? InHours(int? hours) => hours is null ? null : Now.AddHours(hours.Value);
+    }
+
     [Fact]
     public void An_email_says_that_the_queue_is_full()
     {

@@ -64,7 +64,7 @@ public sealed class OverdueSearchTests : IDisposable
         var found = new List<string>();
         for (var after = ""; after is not null;)
         {
-            (var ids, after) = await search.PageAsync(after, 3, now, CancellationToken.None);
+            (var ids, _, after) = await search.PageAsync(after, 3, now, CancellationToken.None);
             found.AddRange(ids);
         }
 
@@ -75,8 +75,46 @@ public sealed class OverdueSearchTests : IDisposable
         Assert.Equal(
             ["busy", "just-due", "not-due", "overdue-deferral", "overdue-retry", "queued", "stale"],
             (await search.PageAsync("", 100, start.AddHours(-1), CancellationToken.None)).SubscriptionIds);
-
-        static SubscriptionListRow Row(string id, Phase phase, int undelivered, DateTimeOffset? dueAt = null) =>
-            new(id, "example.com", phase.ToString(), undelivered, 0, dueAt, 1, 5);
     }
+
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite)]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task Due_late_retries_are_listed_apart_and_a_distant_one_hides_no_stale_row(string provider)
+    {
+        var database = await AnyDatabase.OpenEmptyAsync(provider, _folder);
+        await DatabaseSchema.CreateAsync(database, []);
+        var table = new SubscriptionListTable(database);
+        var start = DateTimeOffset.UtcNow;
+        var now = start.AddMinutes(30);
+        await table.UpsertAsync(
+        [
+            Row("due", Phase.Suspended, 1, now.AddSeconds(-1)),
+            Row("ended", Phase.Suspended, 1),
+            Row("long-due", Phase.Suspended, 1, now.AddDays(-1)),
+            Row("not-due", Phase.Suspended, 1, now.AddSeconds(5)),
+            Row("stale", Phase.Suspended, 1, now.AddHours(12)),
+        ]);
+        await using (var connection = database.Connect())
+        {
+            await connection.InsertAsync(new JournalRecord
+            {
+                PersistenceId = SubscriptionActor.PersistenceIdOf("stale"),
+                SequenceNumber = 6,
+                Created = start.UtcTicks,
+            });
+        }
+
+        var search = new OverdueSearch(table, database, new ClusterOptions());
+        var page = await search.PageAsync("", 100, now, CancellationToken.None);
+        Assert.Equal(["stale"], page.SubscriptionIds);
+        Assert.Equal(["long-due", "due"], page.LateRetries);
+
+        var afterClockWasSetBack = await search.PageAsync("", 100, start.AddHours(-1), CancellationToken.None);
+        Assert.Equal(["long-due", "due", "not-due"], afterClockWasSetBack.LateRetries);
+    }
+
+    private static SubscriptionListRow Row(string id, Phase phase, int undelivered, DateTimeOffset? dueAt = null) =>
+        new(id, "example.com", phase.ToString(), undelivered, 0, dueAt, 1, 5);
 }

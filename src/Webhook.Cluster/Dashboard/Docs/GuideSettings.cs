@@ -54,6 +54,21 @@ internal static class GuideSettings
             phrases["or a quick retry may"] = "may";
         }
 
+        if (policy.RetrySuspendedFor > TimeSpan.Zero)
+        {
+            var first = LateRetryRules.FirstWait(policy);
+            var period = FormatDuration(policy.RetrySuspendedFor);
+            phrases["your events stay queued until the next event arrives."] =
+                $"your events stay queued, and are retried at growing intervals for {period}. The next event also restarts "
+                + "delivery.";
+            phrases["It starts again with the next event,"] =
+                $"For {period}, the oldest event is still retried: first after about {FormatDuration(first)}, and then at "
+                + $"growing intervals of up to about {FormatDuration(LateRetryRules.LongestWait(policy))}. The portal shows the "
+                + "next retry, or that the last one has failed. Delivery starts again when you accept a retry, with the next "
+                + "event,";
+            phrases["the platform sends the event again."] = "the platform sends the event again, possibly days later.";
+        }
+
         if (!mail.IsOn)
         {
             phrases["To get outage emails, enter a contact email under **Settings** and verify it."] = "";

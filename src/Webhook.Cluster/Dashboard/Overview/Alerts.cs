@@ -249,7 +249,7 @@ internal static class Alerts
         {
             ProblemKind.Suspended => (
                 Severity.Error,
-                $"{are} suspended after all retries failed, with "
+                $"{are} suspended{(table.For(Phase.Suspended).LateRetries > 0 ? "" : " after all retries failed")}, with "
                     + $"{DisplayText.Format(table.For(Phase.Suspended).Undelivered, "queued event")}."),
             ProblemKind.Failing when down > 0 => (
                 Severity.Error,

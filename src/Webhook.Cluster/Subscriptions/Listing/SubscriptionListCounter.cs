@@ -33,6 +33,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                         (r.IsFull || r.IsNearlyFull) && r.Row.FailingSince == null
                         && (r.Row.Parked == 0 || r.Row.LastDeliveredAt > deliveredAfter)),
                     Overdue = g.Count(r => r.Row.DueAt < dueBefore),
+                    LateRetries = g.Count(r => r.Row.Phase == nameof(Phase.Suspended) && r.Row.DueAt != null),
                     FailingPastRetries = g.Count(r =>
                         r.Row.FailingSince < failingBefore && r.Row.Undelivered > 0
                         && (r.Row.Phase != nameof(Phase.Idle) || r.IsEndpointFailing)),
@@ -46,7 +47,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                 c => c.Phase,
                 c => new PhaseCount(
                     c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull, c.Overdue, c.FailingPastRetries,
-                    c.Behind, c.OldestQueuedAt?.ToUniversalTime(), c.Full, c.Draining),
+                    c.Behind, c.OldestQueuedAt?.ToUniversalTime(), c.Full, c.Draining, c.LateRetries),
                 StringComparer.Ordinal),
             NearlyFullRules.EventThreshold(delivery.OutboxLimit))
         {
@@ -68,9 +69,11 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 /// <param name="OldestQueuedAt">When the oldest event for a working endpoint was queued; null if there is none.</param>
 /// <param name="Full">Subscriptions that have reached their limit of events or bytes.</param>
 /// <param name="Draining">Full or nearly full subscriptions whose endpoint is working. Meaningful only for <c>Idle</c>.</param>
+/// <param name="LateRetries">Suspended subscriptions for which a late retry is scheduled.</param>
 public sealed record PhaseCount(
     int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0,
-    int FailingPastRetries = 0, int Behind = 0, DateTimeOffset? OldestQueuedAt = null, int Full = 0, int Draining = 0);
+    int FailingPastRetries = 0, int Behind = 0, DateTimeOffset? OldestQueuedAt = null, int Full = 0, int Draining = 0,
+    int LateRetries = 0);
 
 /// <summary>Totals for all subscriptions.</summary>
 /// <param name="Phases">Totals by phase name. Phases without subscriptions are omitted.</param>

@@ -60,7 +60,8 @@ public sealed class CustomerNoticesTests
         var (first, known) = CustomerNotices.Next(null, waiting, Start.AddHours(1), Policy);
         var (second, _) = CustomerNotices.Next(known, waiting, Start.AddDays(2), Policy);
         Assert.Equal(isDown ? CustomerNotice.Outage : null, first);
-        Assert.Equal(isDown ? CustomerNotice.OutageReminder : null, second);
+        // A suspension has a due time only for a late retry, which postpones the reminders.
+        Assert.Equal(isDown && phase != Phase.Suspended ? CustomerNotice.OutageReminder : null, second);
     }
 
     [Fact]

@@ -34,7 +34,7 @@ internal sealed class RandomLife
     private readonly Rules _rules;
     private int _accepted;
 
-    public RandomLife(int width, int retries, bool jumps, bool waits)
+    public RandomLife(int width, int retries, bool jumps, bool waits, bool hasLateRetries = false)
     {
         _jumps = jumps;
         Subscription = TestSubscription.Active(
@@ -42,6 +42,7 @@ internal sealed class RandomLife
             (waits ? TestSubscription.Coalescing : TestSubscription.Standard) with
             {
                 Retries = retries,
+                RetrySuspendedFor = TimeSpan.FromHours(hasLateRetries ? 5 : 0),
                 EventLimit = 9,
                 Retention = TimeSpan.FromHours(1)
             });
@@ -51,6 +52,16 @@ internal sealed class RandomLife
     }
 
     public TestSubscription Subscription { get; }
+
+    /// <summary>Starts with a suspension, which random steps rarely reach.</summary>
+    public void Suspend()
+    {
+        Subscription.Endpoint = _ => End.Unreached;
+        Subscription.AcceptAll($"e{++_accepted}", $"e{++_accepted}");
+        Subscription.Minutes(15);
+        Subscription.Endpoint = _ => null;
+        Subscription.Minutes(75);
+    }
 
     public void Through(IEnumerable<Step> steps)
     {
@@ -87,7 +98,7 @@ internal sealed class RandomLife
             Finish(post, responses[0]);
         }
 
-        Subscription.Pass(TimeSpan.FromDays(1));
+        Subscription.Pass(TimeSpan.FromDays(2));
         _rules.Check();
         if (Subscription.Phase is not (Phase.Paused or Phase.Cancelled))
         {
@@ -141,7 +152,9 @@ internal sealed class RandomLife
 
                 break;
             case < 64:
-                Subscription.Pass(Spans[number % Spans.Length]);
+                // Some waits must be long enough for a late retry.
+                var isLong = Subscription.Ahead.LateRetries is not null && number % 3 != 0;
+                Subscription.Pass(isLong ? TimeSpan.FromMinutes(number % 300) : Spans[number % Spans.Length]);
                 break;
             case < 68:
                 Subscription.HoldsRecords = !Subscription.HoldsRecords;

@@ -43,9 +43,12 @@ internal sealed partial class Rules(TestSubscription subscription)
             "An event is POSTed beside itself.");
         Assert.DoesNotContain((Lives, post.Attempt.CreationRecord, post.Attempt.Position), Delivered);
         Assert.True(subscription.Open.Count() < state.Settings!.MaxInFlight, "More are in flight than allowed.");
-        Assert.True(
-            subscription.Durable is { IsActive: true, IsPaused: false, IsSuspended: false } && !state.IsStopped,
-            "A POST starts while nothing may be sent.");
+        Assert.True(MaySend(subscription.Durable) && MaySend(state), "A POST starts while nothing may be sent.");
+        if (state.IsSuspended)
+        {
+            CheckLateRetry(post);
+        }
+
         Assert.True(
             subscription.Unconfirmed.All(e => e is EventAccepted or EventsDelivered or EventsAccepted or OperatorsNotified),
             "A POST starts before a record that it rests on.");
@@ -80,6 +83,7 @@ internal sealed partial class Rules(TestSubscription subscription)
         CheckNumbers();
         CheckBudget();
         CheckProbes();
+        CheckLateRecords();
         CheckDueTimes();
         CheckNothingIsStuck();
         CheckNoWaitIsTooLong();
@@ -125,7 +129,7 @@ internal sealed partial class Rules(TestSubscription subscription)
             Assert.Equal(plan.NextRetry is { } wake ? wake.Until - TestSubscription.Epoch : null, subscription.FiresAt);
         }
 
-        if (!subscription.Durable.IsStopped && !subscription.Durable.Held.Queued.IsEmpty)
+        if (MaySend(subscription.Durable) && !subscription.Durable.Held.Queued.IsEmpty)
         {
             Assert.True(subscription.Open.Any() || subscription.FiresAt is not null || subscription.CoalescesUntil is not null, "Events are stuck.");
         }
@@ -134,7 +138,10 @@ internal sealed partial class Rules(TestSubscription subscription)
     /// <summary>Measured on the monotonic clock, within one incarnation.</summary>
     private void CheckNoWaitIsTooLong()
     {
-        Assert.True(subscription.FiresAt is null || subscription.FiresAt - subscription.Elapsed <= LongestWait, "A timer is set for longer than any wait.");
+        var longest = subscription.Ahead.LateRetries is null ? LongestWait : LongestLateWait;
+        Assert.True(
+            subscription.FiresAt is null || subscription.FiresAt - subscription.Elapsed <= longest,
+            "A timer is set for longer than any wait.");
         var held = subscription.Durable.Held;
         var waits = subscription.Durable is { IsStopped: false, Retry: not null } && held.Queued.Count > held.Deferred.Count
             && !subscription.Unconfirmed.Any() && !subscription.Open.Any();

@@ -16,6 +16,18 @@ public class SubscriptionPropertyTests
     [InlineData(true)]
     public void All_rules_hold_in_a_small_sample(bool jumps) => Sample(Gen.Int[1, 3], jumps, times: 30);
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void All_rules_hold_with_late_retries_in_a_small_sample(bool jumps) =>
+        Sample(Gen.Int[1, 3], jumps, times: 30, hasLateRetries: true);
+
+    [Theory]
+    [SystemTest]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void All_rules_hold_with_late_retries(bool jumps) => Sample(Gen.Int[1, 4], jumps, times: 500, hasLateRetries: true);
+
     [Fact]
     [SystemTest]
     public void All_rules_hold_without_concurrency() => Sample(Gen.Const(1), jumps: false, times: 500);
@@ -42,17 +54,23 @@ public class SubscriptionPropertyTests
         Assert.All(Enumerable.Range(0, 200), seed =>
         {
             var random = Generators.CreateRandom(seed);
-            var life = new RandomLife(random.Next(1, 4), random.Next(4), jumps: seed % 4 == 0, waits: seed % 3 == 0);
+            var life = new RandomLife(
+                random.Next(1, 4), random.Next(4), jumps: seed % 4 == 0, waits: seed % 3 == 0, hasLateRetries: seed % 5 < 2);
             life.Through(Enumerable.Range(0, random.Next(40)).Select(_ => new Step(random.Next(100), random.Next(10_000))));
             life.WithoutRecovery(random.GetItems(errors, random.Next(1, 4)));
         });
     }
 
-    private static void Sample(Gen<int> width, bool jumps, int times) =>
+    private static void Sample(Gen<int> width, bool jumps, int times, bool hasLateRetries = false) =>
         Gen.Select(width, Gen.Int[0, 3], Gen.Bool, Steps).Seeded().Sample(
             (inFlight, retries, waits, steps) =>
             {
-                var life = new RandomLife(inFlight, retries, jumps, waits);
+                var life = new RandomLife(inFlight, retries, jumps, waits, hasLateRetries);
+                if (hasLateRetries)
+                {
+                    life.Suspend();
+                }
+
                 life.Through(steps);
                 life.ToItsEnd();
             },

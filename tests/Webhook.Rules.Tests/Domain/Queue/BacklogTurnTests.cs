@@ -39,6 +39,23 @@ public sealed class BacklogTurnTests
     }
 
     [Fact]
+    public void A_late_retry_keeps_no_backlog_in_memory_and_waits_for_its_turn()
+    {
+        var policy = TestSubscription.Standard with { RetrySuspendedFor = TimeSpan.FromDays(3) };
+        var backlog = LoadSuspendedBacklog(othersPercent: 75, policy);
+        Assert.Equal((true, null), backlog.Unloading);
+
+        backlog.JumpClock(TimeSpan.FromHours(2));
+        backlog.Restart();
+        Assert.Empty(backlog.Posts);
+        Assert.Equal((true, TimeSpan.Zero), backlog.Unloading);
+
+        Fill(percent: 74);
+        backlog.Confirm();
+        Assert.Equal(["a", "b"], backlog.Posts.Select(post => post.EventId));
+    }
+
+    [Fact]
     public void A_backlog_that_has_started_keeps_sending_when_memory_fills_up()
     {
         var backlog = LoadSuspendedBacklog(othersPercent: 70);
@@ -254,9 +271,9 @@ public sealed class BacklogTurnTests
         return backlog;
     }
 
-    private TestSubscription LoadSuspendedBacklog(int othersPercent)
+    private TestSubscription LoadSuspendedBacklog(int othersPercent, DeliveryPolicy? policy = null)
     {
-        var backlog = TestSubscription.Active(memory: _memory);
+        var backlog = TestSubscription.Active(policy: policy, memory: _memory);
         backlog.Endpoint = _ => End.Broken;
         backlog.Accept("a", new byte[60_000]);
         backlog.Accept("b", new byte[60_000]);

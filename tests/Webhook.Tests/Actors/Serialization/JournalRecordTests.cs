@@ -401,6 +401,21 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void Late_retries_are_optional_fields_of_released_formats()
+    {
+        var late = new LateRetries(At, new Backoff(At, At.AddHours(1)));
+        var failed = new AttemptFailed(Attempt, FailureConsequence.None, null, At) { LateRetries = late };
+        GoldenFile.Check(JournalRecords.Table, "journal", failed, "late");
+        Assert.Equal("af1", JournalRecords.Table.ManifestOf(failed));
+
+        var snapshot = new SubscriptionSnapshot(Full() with { LateRetries = late }, []);
+        var manifest = JournalRecords.Table.ManifestOf(new SubscriptionSnapshot(Full(), []));
+        Assert.Equal(manifest, JournalRecords.Table.ManifestOf(snapshot));
+        var read = (SubscriptionSnapshot)JournalRecords.Table.Read(JournalRecords.Table.Write(snapshot), manifest);
+        Assert.Equal(late, read.State.LateRetries);
+    }
+
+    [Fact]
     public void Pending_deletions_in_snapshots_of_older_versions_are_ignored()
     {
         var read = GoldenFile.Read(JournalRecords.Table, "journal", "st4");

@@ -51,6 +51,22 @@ public sealed class GuideSettingsTests
         Assert.DoesNotMatch("quick retr|backoff|counts as a failure", guide);
     }
 
+    [Fact]
+    public void With_late_retries_the_guide_gives_their_schedule()
+    {
+        var policy = new DeliveryPolicy(TimeSpan.FromMinutes(5), 3, 10, TimeSpan.FromDays(3), false)
+        {
+            RetrySuspendedFor = TimeSpan.FromDays(4),
+        };
+        var phrases = GuideSettings.GetReplacements(policy, new DeliveryOptions(), new MailOptions());
+        var guide = GuideSettings.Apply(Manual, phrases);
+
+        Assert.All(phrases.Keys, phrase => Assert.Contains(phrase, Manual, StringComparison.Ordinal));
+        Assert.DoesNotMatch("until the next event|starts again with the next event", guide);
+        Assert.Matches("For 4 days.*about 1 hour.*about 12 hours", guide);
+        Assert.Contains("days later", guide, StringComparison.Ordinal);
+    }
+
     private static IReadOnlyDictionary<string, string> GetReplacements(
         TimeSpan interval, int retries, int queueLimit, TimeSpan timeout, TimeSpan retention, MailOptions mail,
         params string[] sources) =>

@@ -138,7 +138,7 @@ public sealed record DeliveryStatus(
         {
             ProblemKind.Suspended => Diagnose(entry, view, failure) with
             {
-                Next = (view.Retry is { Of: > 0 } ? "All retries failed. " : "")
+                Next = (view is { Retry.Of: > 0, NextDueAt: null } ? "All retries failed. " : "")
                     + EventReasons.Next(EventFilter.Undelivered, view, policy),
             },
             ProblemKind.Failing =>

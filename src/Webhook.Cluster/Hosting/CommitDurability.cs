@@ -24,8 +24,9 @@ internal static class CommitDurability
         }
 
         var safeValue = options.Provider == DatabaseProvider.PostgreSql ? "on" : "1";
-        return $"The database server runs with {setting}, so accepted events can be lost if it crashes. Change that to "
-            + $"{safeValue} on the server, or set Webhook:Persistence:AllowLostCommits to true to accept the risk.";
+        return $"The database server runs with {setting}, so accepted events can be lost if it crashes, unless it makes "
+            + $"commits durable in another way. Change that setting to {safeValue} on the server. If commits are durable anyway, "
+            + "or to accept the risk, set Webhook:Persistence:AllowLostCommits to true.";
     }
 
     /// <exception cref="InvalidSettingsException">The server can lose commits, and that is not allowed.</exception>

@@ -34,11 +34,16 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
     internal override bool ReadsInTransaction => true;
 
     // After a crash, the server rolls back prepared transactions that its binary log lacks, and replicas never get them.
+    // MariaDB has two exceptions. The value 3 syncs the commit itself, and a binary log in InnoDB ignores sync_binlog.
+    // Only MariaDB runs the text in /*M! */.
     internal override string DurabilityRiskQuery => """
         SELECT NULLIF(CONCAT_WS(' and ',
-          IF(@@GLOBAL.innodb_flush_log_at_trx_commit <> 1,
+          IF(@@GLOBAL.innodb_flush_log_at_trx_commit NOT IN (1, 3),
             CONCAT('innodb_flush_log_at_trx_commit=', @@GLOBAL.innodb_flush_log_at_trx_commit), NULL),
-          IF(@@GLOBAL.log_bin AND @@GLOBAL.sync_binlog <> 1, CONCAT('sync_binlog=', @@GLOBAL.sync_binlog), NULL)), '')
+          IF(@@GLOBAL.log_bin AND @@GLOBAL.sync_binlog <> 1 AND @@GLOBAL.innodb_flush_log_at_trx_commit <> 3
+            /*M! AND NOT EXISTS (SELECT 1 FROM information_schema.global_variables
+              WHERE variable_name = 'binlog_storage_engine' AND variable_value = 'innodb') */,
+            CONCAT('sync_binlog=', @@GLOBAL.sync_binlog), NULL)), '')
         """;
 
     // Depending on the version, these variables are numbers or words.

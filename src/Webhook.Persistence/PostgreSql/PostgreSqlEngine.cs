@@ -51,7 +51,10 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
 
     public override int MaxConcurrentRecoveries => RecoveryPrefetcher.ConcurrencyLimit;
 
-    internal override string DurabilityRiskQuery => "SELECT 'fsync=off' WHERE current_setting('fsync') = 'off'";
+    // Neon runs without fsync, because its storage service syncs the log before a commit returns.
+    internal override string DurabilityRiskQuery => """
+        SELECT 'fsync=off' WHERE current_setting('fsync') = 'off' AND COALESCE(current_setting('neon.timeline_id', true), '') = ''
+        """;
 
     // A standby has this setting too.
     internal override string IsWritableQuery =>

@@ -79,6 +79,18 @@ public sealed class CommitDurabilityTests
         await CheckAsync(node);
     }
 
+    [Fact]
+    public async Task Neon_is_accepted_without_fsync()
+    {
+        await using var server = await PostgresServer.StartNewAsync();
+        await server.StopAsync();
+        await server.StartAsync("fsync=off", "neon.timeline_id=b93d7329d4488763dfd47b0faa75e33d");
+        await using var node = await CreateNodeAsync(server.Database);
+
+        await node.StartAsync();
+        await CheckAsync(node);
+    }
+
     private static async Task<StoredNode> CreateNodeAsync(NodeDatabase database)
     {
         var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);

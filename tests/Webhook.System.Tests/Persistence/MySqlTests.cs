@@ -207,6 +207,18 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
+    public async Task MariaDB_that_syncs_at_prepare_and_at_commit_is_no_risk_even_with_an_unsynced_binary_log()
+    {
+        await using var server = await MySqlServer.StartNewAsync(
+            "--log-bin", "--sync-binlog=0", "--innodb-flush-log-at-trx-commit=3");
+        var database = Open((await server.NewDatabaseAsync()).ConnectionString);
+
+        // MySQL lowers the value to 2.
+        var expected = MySqlServer.IsMariaDb ? null : "innodb_flush_log_at_trx_commit=2 and sync_binlog=0";
+        Assert.Equal(expected, await database.FindDurabilityRiskAsync(default));
+    }
+
+    [Fact]
     public async Task Heartbeats_and_snapshot_deletions_do_not_wait_for_another_nodes_open_transaction()
     {
         var database = Open(_own.ConnectionString);

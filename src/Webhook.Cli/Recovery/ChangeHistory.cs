@@ -94,6 +94,15 @@ internal sealed class ChangeHistory
     public List<AuditChange> FindLost(string id) =>
         [.. _lost[id].Where(lost => !_stored[id].Any(stored => !stored.IsByRecovery && stored.Replaces(lost)))];
 
+    /// <summary>The ids that the database has discarded since a lost change, as in an earlier run of the recovery.</summary>
+    /// <remarks>An id without a number belongs to a request that timed out, so the database may never have had it.</remarks>
+    public HashSet<string> FindDiscardedAgain(AuditChange lost) =>
+    [
+        .. _stored[lost.Subscription].Where(stored => stored.At > lost.At && stored.Discarded is not null)
+            .SelectMany(stored => DiscardedEvents.ParseIds(stored.Discarded!).Events)
+            .Where(e => e.Number > 0).Select(e => e.EventId),
+    ];
+
     /// <summary>Whether the address of a lost opt-out was verified afterwards, before anyone changed it.</summary>
     public bool IsOverridden(AuditChange optOut) => _lost[optOut.Subscription].SkipWhile(change => change != optOut)
         .TakeWhile(change => !change.Fields.Contains("contact_email"))

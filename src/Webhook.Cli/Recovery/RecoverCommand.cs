@@ -35,8 +35,8 @@ internal static class RecoverCommand
         };
         var command = new Command(
             Name,
-            "After a restore, verify the database and repeat the changes since the backup. Takes a node's settings. Exit code: "
-                + "0 the nodes may start, 1 they must not")
+            "After a restore, verify the database and repeat the changes since the backup. After a move, run it without options. "
+                + "Takes a node's settings. Exit code: 0 the nodes may start, 1 they must not")
         {
             export, auditLog, learners, keepRunning, lostKeys,
         };
@@ -50,12 +50,7 @@ internal static class RecoverCommand
                 var report = await RunAsync(
                     host, [.. parsed.UnmatchedTokens], input, parsed.GetValue(keepRunning), parsed.GetValue(lostKeys));
                 Console.WriteLine();
-                Console.WriteLine(report switch
-                {
-                    { LacksErasures: true } => "The database is not recovered, because it still has erased learners.",
-                    { HasOpenSteps: true } => "The database is recovered. Finish the steps above, then start the nodes.",
-                    _ => "The database is recovered. Start the nodes.",
-                });
+                Console.WriteLine(report.Conclusion);
                 return report.LacksErasures ? 1 : 0;
             }
             catch (Exception e)
@@ -145,7 +140,7 @@ internal static class RecoverCommand
         }
 
         throw hasDamagedRecords ? Damaged() : new RecoveryException(
-            "Some secrets cannot be decrypted, so no changes were repeated. Configure the backup's certificate in "
+            "Some secrets cannot be decrypted, so no changes were repeated. Configure the database's certificate in "
                 + "Webhook:Secrets, and on SQLite restore its keys folder. If they are lost for good, add --lost-keys to "
                 + "continue with those subscriptions paused.");
 
@@ -163,7 +158,8 @@ internal static class RecoverCommand
     }
 
     private static RecoveryException Damaged() =>
-        new("The database is damaged, so no changes were repeated. Repair it, or restore an older backup.");
+        new("The database is damaged, so no changes were repeated. Repair it, repeat the move or the restore, or restore an "
+            + "older backup.");
 
     private static void PrintFailure(Exception failure)
     {

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using Webhook.Cli.Transfer;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Cli.Recovery;
 
@@ -32,12 +33,17 @@ internal sealed class Recoverer(
 
         _report.History = history;
         var restored = await ReadSubscriptionsAsync();
+        await FindResentDiscardsAsync();
         var rows = (input.Export?.Rows ?? []).ToLookup(row => $"{row.Fields["id"]}");
         var changed = history.Lost.Select(change => change.Subscription).OfType<string>();
         foreach (var id in restored.Keys.Union(rows.Select(row => row.Key)).Union(changed))
         {
             var row = rows[id].FirstOrDefault()?.Fields;
-            _decisions[id] = new RestoreRules(id, restored.GetValueOrDefault(id), row, history, readSecret).Decide();
+            var rules = new RestoreRules(id, restored.GetValueOrDefault(id), row, history, readSecret)
+            {
+                HasResentDiscards = _report.ResentDiscards.ContainsKey(id),
+            };
+            _decisions[id] = rules.Decide();
             _report.AddReasons(id, _decisions[id].Reasons);
         }
 
@@ -103,6 +109,41 @@ internal sealed class Recoverer(
             .ToDictionary(subscription => subscription.Id);
     }
 
+    /// <summary>Outboxes resend the discarded events that the backup lacks, and no stored id makes them duplicates.</summary>
+    private async Task FindResentDiscardsAsync()
+    {
+        var discards = _report.History.Lost
+            .Where(change => change is { Discarded: not null, Subscription: not (null or Ids.Operations) }).ToList();
+        if (discards.Count == 0 || !await HasCheckpointAsync())
+        {
+            return;
+        }
+
+        foreach (var change in discards)
+        {
+            var id = change.Subscription!;
+            var repeated = _report.History.FindDiscardedAgain(change);
+            foreach (var (eventId, number) in DiscardedEvents.ParseIds(change.Discarded!).Events)
+            {
+                if (!repeated.Contains(eventId) && !await HasEventAsync(id, eventId, number))
+                {
+                    _report.ResentDiscards.TryAdd(id, new SortedSet<string>(StringComparer.Ordinal));
+                    _report.ResentDiscards[id].Add(eventId);
+                }
+            }
+        }
+    }
+
+    private async Task<bool> HasCheckpointAsync() =>
+        (await throttle.SendAsync(() => api.GetAsync("/v1/outboxes"))).GetProperty("outboxes").GetArrayLength() > 0;
+
+    /// <summary>A search by id would read the whole journal, but an earlier restore may have reused the number.</summary>
+    private async Task<bool> HasEventAsync(string id, string eventId, long number)
+    {
+        var found = await TrySendAsync(() => api.GetAsync(ApiPath.ForEvent(id, EventReference.Create(eventId, number))));
+        return found?.GetProperty("event_id").GetString() == eventId;
+    }
+
     private async Task RepeatAsync(string id, AuditChange change)
     {
         if (change.Change == AuditNames.RevokeLinks)
@@ -138,13 +179,13 @@ internal sealed class Recoverer(
             return;
         }
 
-        var (eventIds, isComplete) = DiscardedEvents.ParseIds(change.Discarded);
+        var (discarded, isComplete) = DiscardedEvents.ParseIds(change.Discarded);
         if (!isComplete)
         {
-            _report.AddReasons(id, [new($"The audit entry \"{change.Change}\" omits event ids, so discard those events again.")]);
+            _report.AddReasons(id, [PauseReason.OmittedIds(change.Change)]);
         }
 
-        foreach (var events in eventIds.Chunk(MaxEventsPerRequest))
+        foreach (var events in discarded.Select(e => e.EventId).Chunk(MaxEventsPerRequest))
         {
             var dropped = await TrySendAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/drop", new { events }));
             _report.Dropped += dropped?.GetProperty("dropped").GetInt32() ?? 0;

@@ -8,6 +8,11 @@ namespace Webhook.Cli.Recovery;
 /// <summary>What a recovery did, and what is left for the operator.</summary>
 internal sealed class RecoveryReport(RecoveryInput input)
 {
+    private const int MaxIdsPerCommand = 100;
+
+    /// <summary>A resend copies rows from the first table to the second, so they are deleted in this order.</summary>
+    private static readonly string[] OutboxTables = ["lesson_outbox_kept", "lesson_outbox"];
+
     public ChangeHistory History { get; set; } = new([], [], null, default);
 
     /// <summary>The subscriptions whose exported rows were skipped.</summary>
@@ -45,6 +50,9 @@ internal sealed class RecoveryReport(RecoveryInput input)
     /// <summary>All events that were discarded since the backup, including those that the backup does not have.</summary>
     public List<(string Subscription, string[] EventIds)> Discarded { get; } = [];
 
+    /// <summary>The ids of the discarded events that outboxes will resend, by subscription.</summary>
+    public SortedDictionary<string, SortedSet<string>> ResentDiscards { get; } = new(StringComparer.Ordinal);
+
     public bool HasSucceeded => Plans.All(plan => plan.Error is null);
 
     /// <summary>Whether the operator has something to do before the nodes start.</summary>
@@ -52,6 +60,20 @@ internal sealed class RecoveryReport(RecoveryInput input)
 
     /// <summary>Whether learners were erased since the backup, and no file names them. Nodes must then stay out.</summary>
     public bool LacksErasures => HasLostErasures && !HasLearners;
+
+    /// <summary>The command's last line.</summary>
+    public string Conclusion => this switch
+    {
+        { LacksErasures: true } => "The database is not recovered, because it still has erased learners.",
+        { MayBeMove: true } =>
+            "The database is recovered. After a move, start the nodes. After a restore, finish the steps above, then start them.",
+        { HasOpenSteps: true } => "The database is recovered. Finish the steps above, then start the nodes.",
+        _ when ListDropCommands().Any() => "The database is recovered. Start the nodes, then discard the events listed above.",
+        _ => "The database is recovered. Start the nodes.",
+    };
+
+    /// <summary>A moved database looks like a backup, and its operator has no files to pass.</summary>
+    private bool MayBeMove => input is { Export: null, AuditLog: null, Learners: null };
 
     private string KnownUntil => History.KnownUntil is { } time ? Format(time) : "the backup";
 
@@ -73,10 +95,17 @@ internal sealed class RecoveryReport(RecoveryInput input)
     public void Print()
     {
         Console.WriteLine();
-        Console.WriteLine(DescribeImport());
-        Console.WriteLine(DescribeAuditLog());
-        Console.WriteLine(DescribeErasures());
-        Console.WriteLine($"Changes after {KnownUntil} are unknown.");
+        string[] summary = [DescribeImport(), DescribeAuditLog(), DescribeErasures(), $"Changes after {KnownUntil} are unknown."];
+        if (MayBeMove)
+        {
+            Console.WriteLine("If the database was only moved, with all its data, no change is missing.");
+            PrintList("If it was restored from a backup:", summary);
+        }
+        else
+        {
+            Console.WriteLine(string.Join(Environment.NewLine, summary));
+        }
+
         PrintList("These subscriptions were not imported, because the database has newer settings:", Outdated);
         PrintList("Warnings:", Plans.Where(plan => plan.Warning is not null).Select(plan => $"{plan.Id}: {plan.Warning}"));
         PrintList(
@@ -85,15 +114,52 @@ internal sealed class RecoveryReport(RecoveryInput input)
         PrintList(
             "These subscriptions are paused. Check each one, then run \"webhook subscription resume ID\":",
             Paused.Select(DescribeReasons));
+        var condition = MayBeMove ? " on a restored backup" : "";
         foreach (var (action, items) in ListSteps())
         {
-            PrintList($"Before you start the nodes, {action}:", items);
+            PrintList($"Before you start the nodes{condition}, {action}:", items);
         }
 
         PrintList("After the start, send these customers a new link, because all their links were revoked:", Unlinked);
+        PrintDiscardSteps();
         PrintList(
-            "After the start, if an outbox is incomplete or missing, resend from ten minutes before the backup:",
+            $"After the start{condition}, if an outbox is incomplete or missing, resend from ten minutes before the backup:",
             ["webhook outbox resend --database URL --since TIME"]);
+    }
+
+    private void PrintDiscardSteps()
+    {
+        var drops = ListDropCommands().ToList();
+        PrintList(
+            "After the start, wait for the resend. Repeat this until each outbox is current, or resending only to full queues:",
+            drops.Count > 0 ? ["webhook outbox list"] : []);
+        PrintList("Then discard these events again, and only then resume their subscriptions:", drops);
+        var heading = drops.Count > 0
+            ? "A full queue can keep a resend back. If a drop misses an id, run this in each sender's database, and repeat the "
+                + "drop before you resume. Also run this before you resend by hand:"
+            : "Before you resend by hand, run this in each sender's database, or the resend will include discarded events:";
+        // Valid ids contain no quotes.
+        PrintList(heading, Discarded.SelectMany(events => OutboxTables.Select(table =>
+            $"DELETE FROM {table} WHERE subscription_id = '{events.Subscription}' "
+                + $"AND event_id IN ('{string.Join("', '", events.EventIds)}');")));
+    }
+
+    private IEnumerable<string> ListDropCommands()
+    {
+        foreach (var (id, eventIds) in ResentDiscards.Where(entry => Paused.Contains(entry.Key) || Missing.Contains(entry.Key)))
+        {
+            var byDash = eventIds.ToLookup(eventId => eventId.StartsWith('-'));
+            foreach (var chunk in byDash[false].Chunk(MaxIdsPerCommand))
+            {
+                yield return $"webhook event drop {id} {string.Join(' ', chunk)}";
+            }
+
+            // In a list, the command would take such an id for an option.
+            foreach (var eventId in byDash[true])
+            {
+                yield return $"webhook event drop {id} -- {eventId}";
+            }
+        }
     }
 
     /// <summary>What the operator must do before the nodes start. A step without items does not apply.</summary>
@@ -111,10 +177,6 @@ internal sealed class RecoveryReport(RecoveryInput input)
             UnmatchedLines.Select(line => $"Line {line}")),
         ("check the unused columns of --erase. If one has learners' ids, add a line id:ID for each, and run this command again",
             ListUnusedColumns()),
-        // Valid ids contain no quotes.
-        ("run this in each sender's database, or the senders will resend discarded events",
-            Discarded.Select(events => $"DELETE FROM lesson_outbox_kept WHERE subscription_id = '{events.Subscription}' "
-                + $"AND event_id IN ('{string.Join("', '", events.EventIds)}');")),
         ("erase each listed learner in each sender's database, by email address or id",
             HasLearners ? ["webhook outbox erase --database URL LEARNER"] : []),
     ];

@@ -41,6 +41,13 @@ internal sealed record PauseReason(string Text, bool DoubtsOwner = false, bool D
 {
     public static PauseReason NewOwner(string evidence) => new($"The id may have a new owner: {evidence}.", DoubtsOwner: true);
 
+    public static PauseReason ResentDiscards(bool isPausedInExport) => new(
+        "Outboxes will resend discarded events, so keep it paused until you have discarded them again, as described below."
+            + (isPausedInExport ? " The export has it paused too, which may be deliberate." : ""));
+
+    public static PauseReason OmittedIds(string change) => new(
+        $"The audit entry \"{change}\" omits event ids, so discard those events again, once the outboxes have resent them.");
+
     public static PauseReason MissingSecrets(IEnumerable<string> names) => ForFields("Enter these secrets again", [.. names]);
 
     public static PauseReason ForFields(string problem, IReadOnlyList<string> fields) =>

@@ -22,6 +22,9 @@ internal sealed class RestoreRules(
         Unknown,
     }
 
+    /// <summary>Whether outboxes will resend events that were discarded since the backup.</summary>
+    public bool HasResentDiscards { get; init; }
+
     private bool IsActiveInExport => IsExported("cancelled", JsonValueKind.False);
 
     private bool IsCancelledInExport => IsExported("cancelled", JsonValueKind.True);
@@ -51,6 +54,11 @@ internal sealed class RestoreRules(
         if (reasons.Count == 0 && FindPauseConflict(imports) is { } conflict)
         {
             reasons.Add(conflict);
+        }
+
+        if (HasResentDiscards && !(imports && IsCancelledInExport))
+        {
+            reasons.Add(PauseReason.ResentDiscards(isPausedInExport: IsExported("paused", JsonValueKind.True)));
         }
 
         var hasFormerOwner = restored is not null && newOwner is not null;

@@ -58,13 +58,15 @@ public static class DiscardedEvents
             : string.Create(CultureInfo.InvariantCulture, $"{text} ({Truncated}: {events.Count - listed} more)");
     }
 
-    /// <summary>Returns the event ids in a text from <see cref="Describe"/>, and whether every event has one.</summary>
-    public static (List<string> EventIds, bool IsComplete) ParseIds(string text)
+    /// <summary>Returns the events with an id in a text from <see cref="Describe"/>, and whether every event has one.</summary>
+    public static (List<(string EventId, long Number)> Events, bool IsComplete) ParseIds(string text)
     {
         var entries = text.Split(", ");
-        var ids = entries.Select(entry => entry.Split(' ') is [['#', ..], var id] ? id : entry)
-            .Where(id => Ids.CheckEventId(id) is null).ToList();
-        return (ids, ids.Count == entries.Length);
+        var events = entries.Select(Parse).Where(e => Ids.CheckEventId(e.EventId) is null).ToList();
+        return (events, events.Count == entries.Length);
+
+        static (string EventId, long Number) Parse(string entry) =>
+            entry.Split(' ') is [['#', ..] number, var id] ? (id, EventReference.ParseNumber(number) ?? 0) : (entry, 0);
     }
 
     /// <summary>Returns the sequence numbers in a text from <see cref="Describe"/>. A truncated list has no end.</summary>

@@ -108,23 +108,19 @@ public sealed class RestorePageTests : IDisposable
 
         var report = await _shell.RunAsync(recover);
         await service.Database.ExecuteAsync(Repository.Read("docs", "samples", "outbox", "erase-postgresql.sql"));
-        foreach (var statement in report.Split('\n').Where(line => line.StartsWith("  DELETE", StringComparison.Ordinal)))
-        {
-            await service.Database.ExecuteAsync(statement);
-        }
-
         Assert.Equal(isVolumeLost, report.Contains("missing changes", StringComparison.Ordinal));
         Assert.Equal(before, endpoint.All.Count);
         await node.StartAsync();
-        // The audit log was lost with the volume, so nothing proves that these changes were the customers' own.
+        // If the audit log was lost with the volume, nothing proves that the changes were the customers' own.
         var paused = Regex.Matches(report, @"^  (customer-\d): ", RegexOptions.Multiline).Select(match => match.Groups[1].Value).ToList();
-        Assert.Equal(isVolumeLost ? [Unchanged, Moved] : [], paused);
+        Assert.Equal(isVolumeLost ? [Unchanged, Moved] : [Unchanged], paused);
+        await UntilOutboxIsCurrentAsync();
+        await _shell.RunAsync(string.Join('\n', Regex.Matches(report, "(?m)^  webhook event drop .*").Select(line => line.Value)));
         foreach (var id in paused)
         {
             await _shell.RunAsync($"webhook subscription resume {id}");
         }
 
-        await UntilOutboxIsCurrentAsync();
         await service.StopLessonsAsync();
         await Eventually.TrueAsync(
             () => Missing().Count == 0,

@@ -36,8 +36,9 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
 
         var (report, output) = await RecoverAfterInterruptionsAsync(node, incident.Export, incident.AuditLog, "ann@example.com");
 
-        Assert.Equal(["changed-late", "dropped-many", "returned", "transferred"], report.Paused);
-        Assert.Equal(["changed-late", "dropped-many", "paused", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
+        Assert.Equal(["changed-late", "dropped", "dropped-many", "returned", "transferred"], report.Paused);
+        Assert.Equal(
+            ["changed-late", "dropped", "dropped-many", "paused", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
         Assert.Equal(["cancelled", "removed"], await InPhaseAsync(node, "Cancelled"));
         Assert.False((await node.GetAsync("/v1/subscriptions/removed")).GetProperty("authorization_set").GetBoolean());
         Assert.DoesNotContain("removed", report.Reasons.Keys);
@@ -78,7 +79,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         var (report, _) = await RecoverAsync(node, export: null, incident.AuditLog, learners: null);
 
         Assert.Equal(
-            ["cancelled", "changed-late", "dropped-many", "erased", "moved", "paused", "resumed", "rotated", "transferred"], report.Paused);
+            ["cancelled", "changed-late", "dropped", "dropped-many", "erased", "moved", "paused", "resumed", "rotated", "transferred"],
+            report.Paused);
         Assert.Equal(["returned", "signed-up", "signed-up-late"], report.Missing);
         Assert.True(report.HasOpenSteps);
     }
@@ -90,7 +92,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
 
         var (report, _) = await RecoverAsync(node, incident.ExportWithoutSecrets, incident.AuditLog, "ann@example.com");
 
-        Assert.Equal(["changed-late", "dropped-many", "returned", "rotated", "signed-up", "transferred"], report.Paused);
+        Assert.Equal(["changed-late", "dropped", "dropped-many", "returned", "rotated", "signed-up", "transferred"], report.Paused);
         Assert.Contains("authorization", Assert.Single(report.Reasons["signed-up"]).Text, StringComparison.Ordinal);
     }
 
@@ -104,6 +106,48 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         Assert.Equal([2], report.UnmatchedLines);
         Assert.Contains("erased", await InPhaseAsync(node, "Paused"));
         Assert.Matches("(?s)Erased 0 of 1.*erased: #1.*outbox erase.*outbox resend", output);
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task Each_run_pauses_and_lists_only_for_the_discarded_events_that_the_backup_lacks()
+    {
+        await using var node = await RestoreAsync();
+        for (var run = 1; run <= 2; run++)
+        {
+            var (report, output) = await RecoverAsync(node, incident.Export, incident.AuditLog, "ann@example.com");
+
+            Assert.Contains("dropped", await InPhaseAsync(node, "Paused"));
+            Assert.Empty(report.Paused.Intersect(["dropped-old", "erased"]));
+            Assert.Equal(
+                ["  webhook event drop dropped after-backup", "  webhook event drop dropped -- --all"],
+                output.Split(Environment.NewLine).Where(line => line.Contains("event drop", StringComparison.Ordinal)));
+            Assert.Matches("(?s)outbox list.*resume.*event drop.*full queue.*lesson_outbox_kept WHERE.*lesson_outbox WHERE", output);
+            await Eventually.TrueAsync(
+                async () => RecoveryInput.ParseAuditLog($"{await node.GetAsync("/v1/audit")}").Exists(
+                    change => change is { IsByRecovery: true, Subscription: "dropped-old" }),
+                "the audit log is written");
+        }
+
+        // The printed command must not take the id for an option.
+        await node.SendAsync("dropped", "--all");
+        var (code, _, error) = await CommandRunner.RunAsync(
+            "event", "drop", "--url", $"{node.Http.BaseAddress}", "--key", Key, "dropped", "--", "--all");
+        Assert.True(code == 0, error);
+        Assert.Equal(["kept"], await QueuedAsync(node, "dropped"));
+    }
+
+    [Fact]
+    public async Task Without_a_checkpoint_a_discard_pauses_nothing_and_its_SQL_comes_before_a_resend_by_hand()
+    {
+        await using var node = await RestoreAsync();
+        await node.Services.GetRequiredService<Database>().ExecuteAsync("DELETE FROM webhook_checkpoints", []);
+
+        var (report, output) = await RecoverAsync(node, incident.Export, incident.AuditLog, "ann@example.com");
+
+        Assert.DoesNotContain("dropped", report.Paused);
+        Assert.DoesNotContain("event drop", output, StringComparison.Ordinal);
+        Assert.Matches(@"(?s)by hand.*IN \('after-backup'\).*outbox resend", output);
     }
 
     private static async Task<List<string>> InPhaseAsync(ApiNode node, string phase) =>
@@ -213,10 +257,14 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             string[] existing =
             [
                 "unchanged", "moved", "rotated", "cancelled", "returned", "transferred", "paused", "resumed", "unlinked",
-                "dropped", "dropped-many", "erased", "changed-late", "removed"
+                "dropped", "dropped-many", "dropped-old", "erased", "changed-late", "removed"
             ];
             await Task.WhenAll(existing.Select(id => PutAsync(id, new { callback_url = OldUrl, authorization = "Bearer old" })));
             await Task.WhenAll(node.SendAsync("dropped", "before-backup"), node.SendAsync("dropped", "kept"), node.SendAsync("returned", "held"));
+            await node.SendAsync("dropped-old", "before-backup");
+            const string checkpoint = "/v1/outboxes/lessons/checkpoint";
+            var epoch = (await node.GetAsync(checkpoint)).GetProperty("epoch");
+            await node.OkAsync(HttpMethod.Put, checkpoint, $$"""{"time":"2026-01-01T00:00:00Z","epoch":"{{epoch}}"}""");
             await node.OkAsync(
                 HttpMethod.Post, "/v1/subscriptions/erased/events",
                 """{"user":{"id":"7","name":"Ann","email":"ann@example.com"},"lesson":{"id":"1","title":"A"},"completed_at":"2026-01-01T00:00:00Z"}""", "anns");
@@ -273,6 +321,9 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await _node.SendAsync("dropped", "after-backup");
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/dropped/events/before-backup");
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/dropped/events/after-backup");
+            await _node.SendAsync("dropped", "--all");
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/dropped/events/--all");
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/dropped-old/events/before-backup");
             var events = Enumerable.Range(0, 35).Select(i => $"{i}-{new string('x', 120)}").ToList();
             await Task.WhenAll(events.Select(eventId => _node.SendAsync("dropped-many", eventId)));
             await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/dropped-many/drop", JsonSerializer.Serialize(new { events }));

@@ -50,6 +50,18 @@ public sealed class ChangeHistoryTests
         Assert.Equal(isOpen, new RecoveryReport(new(null, null, null)) { History = history }.HasOpenSteps);
     }
 
+    [Fact]
+    public void An_event_counts_as_discarded_again_only_if_a_later_drop_certainly_found_it()
+    {
+        var lost = Drop(5, "#1 earlier, #2 found, #3 timed-out");
+        var history = new ChangeHistory([lost], [Drop(9, "timed-out, #2 found"), Drop(1, "#1 earlier")], null, Start);
+
+        Assert.Equal(["found"], history.FindDiscardedAgain(lost));
+
+        static AuditChange Drop(int minute, string events) =>
+            new(Start.AddMinutes(minute), "operations", "drop", "a", null, events);
+    }
+
     private static AuditChange Page(int minute, string? detail = "subscriptions: 3") =>
         new(Start.AddMinutes(minute), "operations", AuditNames.ExportSecrets, null, detail, null);
 

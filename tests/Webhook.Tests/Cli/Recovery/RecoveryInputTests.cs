@@ -99,14 +99,14 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
     public void Only_one_file_can_be_standard_input() => Assert.Throws<RecoveryException>(() => RecoveryInput.Read("-", "-", null));
 
     [Theory]
-    [InlineData("#4 first, second, #5 a:b", "first second a:b", true)]
-    [InlineData("#4 first, #5", "first", false)]
+    [InlineData("#4 first, second, #5 a:b", "first=4 second=0 a:b=5", true)]
+    [InlineData("#4 first, #5", "first=4", false)]
     [InlineData("#1-#90, #95 (ids omitted)", "", false)]
     [InlineData("#1, #3 (list truncated: 2 more)", "", false)]
     public void An_audit_entry_says_whether_it_names_every_discarded_event(string text, string ids, bool isComplete)
     {
         var parsed = DiscardedEvents.ParseIds(text);
-        Assert.Equal((ids, isComplete), (string.Join(' ', parsed.EventIds), parsed.IsComplete));
+        Assert.Equal((ids, isComplete), (string.Join(' ', parsed.Events.Select(e => $"{e.EventId}={e.Number}")), parsed.IsComplete));
     }
 
     [Fact]

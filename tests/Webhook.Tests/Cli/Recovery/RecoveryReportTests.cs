@@ -24,6 +24,22 @@ public sealed class RecoveryReportTests
         Assert.Matches(missingOption, Print(change, learners: null));
     }
 
+    [Fact]
+    public void Without_files_every_loss_and_step_is_said_to_apply_only_to_a_restore()
+    {
+        var report = new RecoveryReport(new RecoveryInput(null, null, null));
+        using var console = new CapturedConsole();
+
+        report.Print();
+
+        var headings = console.Output.ReplaceLineEndings("\n").Split('\n').Where(line => line is [not ' ', ..]).ToList();
+        Assert.Contains("moved", headings[0], StringComparison.Ordinal);
+        Assert.All(headings[1..], heading => Assert.Contains("restored", heading, StringComparison.Ordinal));
+        Assert.Contains("  Not repeated", console.Output, StringComparison.Ordinal);
+        Assert.Matches("move.*restore", report.Conclusion);
+        Assert.DoesNotMatch(@"\bmove", Print(AuditNames.ExportSecrets, learners: null));
+    }
+
     /// <summary>The saved audit log has only <paramref name="change"/>, and the backup's last entry is nine days old.</summary>
     private static string Print(string change, ListedLearner[]? learners)
     {

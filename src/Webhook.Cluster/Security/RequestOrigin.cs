@@ -71,7 +71,7 @@ internal static class RequestOrigin
             "This node has no API keys, so it rejects cross-origin requests and host names other than loopback (such as "
                 + "127.0.0.1 or localhost). Configure Webhook:ApiKeys to allow them.");
 
-    /// <summary>Unless it is told otherwise, nginx adds no header, but uses HTTP/1.0. So do some health checks.</summary>
+    /// <summary>By default, nginx adds no header. Before 1.29.7 it uses HTTP/1.0, as some health checks do.</summary>
     private static bool IsFromProxy(HttpRequest request) =>
         request.Headers.Keys.Any(IsProxyHeader)
         || (HttpProtocol.IsHttp10(request.Protocol) && !request.Path.StartsWithSegments("/healthz"));

@@ -42,7 +42,7 @@ internal static class DatabaseVerifyCommand
         {
             // Without its key, the journal would be scanned once for each subscription.
             PrintEach("Damaged", shared.MissingKeys);
-            Console.WriteLine("An interrupted restore leaves tables without keys. Restore again. No records were checked.");
+            Console.WriteLine("An interrupted restore or move can cause this. Repeat it. No records were checked.");
             return false;
         }
 

@@ -84,7 +84,7 @@ internal sealed partial class Prerequisites(
             {
                 return new Result(
                     $"The database is not usable: {string.Join("; ", problems)}. Run \"webhook database migrate\" as the user "
-                        + "that owns the tables. If a restore was interrupted, restore again.");
+                        + "that owns the tables. If a restore or a move was interrupted, repeat it instead.");
             }
 
             return await CheckDurabilityAsync(stopping);

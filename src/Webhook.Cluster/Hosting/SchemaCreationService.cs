@@ -71,7 +71,8 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         if (await SchemaCheck.FindProblemsAsync(database, TablesOf(database), cancellationToken) is { Count: > 0 } problems)
         {
             throw new InvalidDataException(
-                $"A migration cannot repair this database: {string.Join("; ", problems)}. Restore a complete backup.");
+                $"A migration cannot repair this database: {string.Join("; ", problems)}. Restore a complete backup, or "
+                    + "repeat an interrupted move.");
         }
     }
 

@@ -20,7 +20,7 @@ public interface IDatabaseVerifier
 /// <summary>The result of verifying the tables' keys, the sharding records and the encryption keys.</summary>
 public sealed record DatabaseReport
 {
-    /// <summary>Describes each missing primary key. If there is any, nothing else was checked.</summary>
+    /// <summary>Describes missing primary keys, and an unfinished restore. If there is any, nothing else was checked.</summary>
     public IReadOnlyList<string> MissingKeys { get; init; } = [];
 
     public IReadOnlyList<string> ShardingDamage { get; init; } = [];

@@ -7,6 +7,9 @@ namespace Webhook.Persistence;
 /// <summary>Compares a database with the definitions of its tables, without changing it.</summary>
 public static class SchemaCheck
 {
+    /// <summary>MySQL cannot restore in one transaction, so this table exists while the manual's command runs.</summary>
+    private const string RestoreTable = "webhook_restoring";
+
     private delegate Task<List<string[]>> Query(string sql);
 
     /// <summary>Describes each missing table, column and key among the journal's tables and <paramref name="tables"/>.</summary>
@@ -16,7 +19,7 @@ public static class SchemaCheck
         async connection =>
         {
             var keys = await ReadKeysAsync(database.Engine, sql => QueryAsync(connection, sql, cancellationToken));
-            var problems = new List<string>();
+            var problems = CheckRestore(keys);
             var shapes = ShapesOf(database.Engine, tables).ToLookup(table => keys.ContainsKey(table.Name));
             if (shapes[false].Select(table => table.Name).ToList() is { Count: > 0 } missing)
             {
@@ -36,7 +39,7 @@ public static class SchemaCheck
         },
         cancellationToken);
 
-    /// <summary>Describes each missing key. Missing tables are ignored, because older versions have fewer.</summary>
+    /// <summary>Describes missing keys and an unfinished restore, but no missing tables: older versions have fewer.</summary>
     /// <exception cref="DbException">The database is unavailable.</exception>
     public static async Task<List<string>> FindMissingKeysAsync(
         ReadOnlyDatabase database, IEnumerable<TableDefinition> tables, CancellationToken cancellationToken)
@@ -46,6 +49,7 @@ public static class SchemaCheck
             async sql => await database.QueryAsync(sql, [], ReadRow, cancellationToken).ToListAsync(cancellationToken));
         return
         [
+            .. CheckRestore(keys),
             .. ShapesOf(database.Engine, tables).Where(table => keys.ContainsKey(table.Name))
                 .Select(table => CheckKey(table, keys)).OfType<string>(),
         ];
@@ -54,6 +58,9 @@ public static class SchemaCheck
     /// <summary>The journal's tables have the same columns and unique keys on every database.</summary>
     private static IEnumerable<TableShape> ShapesOf(DatabaseEngine engine, IEnumerable<TableDefinition> tables) =>
         MySqlTables.All.Concat(tables).Select(table => table.GetShape(engine));
+
+    private static List<string> CheckRestore(Dictionary<string, List<HashSet<string>>> keys) =>
+        keys.ContainsKey(RestoreTable) ? [$"the table {RestoreTable} shows that a restore has not finished"] : [];
 
     private static string? CheckKey(TableShape table, Dictionary<string, List<HashSet<string>>> keys) =>
         keys[table.Name].Exists(key => key.SetEquals(table.Key))

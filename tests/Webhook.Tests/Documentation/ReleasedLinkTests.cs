@@ -18,6 +18,8 @@ public sealed class ReleasedLinkTests
     [Theory]
     [InlineData("recovery.md", "Repeat missing changes")]
     [InlineData("recovery.md", "If an id has a new owner")]
+    [InlineData("recovery.md", "Recover")]
+    [InlineData("databases.md", "Move to another server")]
     [InlineData("troubleshooting.md", "A learner's result is missing")]
     [InlineData("production.md", "Go live")]
     [InlineData("production.md", "Use a database that already has data")]

@@ -26,6 +26,17 @@ public sealed partial class ShellCommandTests
         Assert.Empty(texts.SelectMany(text => SudoWithoutPath().Matches(text)).Select(match => match.Value));
     }
 
+    /// <summary>Without the certificate, a command cannot decrypt any secret, and reports damage.</summary>
+    [Fact]
+    public void Database_commands_in_a_single_container_get_the_secrets_certificate()
+    {
+        var commands = Manual.Pages.SelectMany(page => page.Text.Replace("\\\n", "", StringComparison.Ordinal).Split('\n'))
+            .Where(line => line.Contains("webhook-actors database", StringComparison.Ordinal)).ToList();
+
+        Assert.NotEmpty(commands);
+        Assert.All(commands, command => Assert.Matches("secrets.pfx:ro.*Webhook__Secrets__CertificatePath", command));
+    }
+
     [Theory]
     [InlineData("./test   # the quick tests", true)]
     [InlineData("# It's a comment, isn't it?", true)]

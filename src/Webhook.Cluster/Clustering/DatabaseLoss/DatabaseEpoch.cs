@@ -158,7 +158,7 @@ internal sealed class DatabaseEpoch
 
         /// <summary>
         /// When the epoch began, by the heartbeats' clock. Version 0.7.0 leaves it null or unchanged, which at worst causes a
-        /// needless rewind.
+        /// needless rewind. So does the <see cref="RestoreMarker"/>, which uses this column on MySQL.
         /// </summary>
         [Column("created_at"), Nullable]
         public long? CreatedAt { get; set; }

@@ -10,7 +10,7 @@ namespace Webhook.Cluster.Clustering;
 /// <summary>
 /// Tells a restored backup from the live database, until <c>database recover</c> clears that finding. The marker counts only for
 /// the <see cref="DatabaseEpoch"/> that it names, because an older version changes the epoch without maintaining the marker.
-/// MySQL has no marker: whatever a restore changes there, a failover or a table rewrite changes too.
+/// A move by a dump looks like a restore.
 /// </summary>
 internal static class RestoreMarker
 {
@@ -26,10 +26,18 @@ internal static class RestoreMarker
           OR (row_xid <> xmin::text::bigint % 4294967296 AND pg_relation_filenode(tableoid) = tableoid))
         """;
 
+    /// <summary>
+    /// On MySQL, whatever a restore changes, a failover or a table rewrite changes too. So the manual's backup command appends a
+    /// statement that stores this impossible time, and backups depend on it. An older version overwrites it with a new epoch.
+    /// </summary>
+    private const string MySqlMark = "created_at = -1";
+
+    private const string HasMySqlMark = $"SELECT EXISTS (SELECT 1 FROM {Table} WHERE {MySqlMark})";
+
     private static readonly (string Name, string Type)[] PostgreSqlColumns =
         [("marked_epoch", "varchar(64) NULL"), ("table_oid", "bigint NULL"), ("row_xid", "bigint NULL")];
 
-    /// <summary>The marker's columns in the epoch's table. On SQLite, the marker is the file's <c>user_version</c>.</summary>
+    /// <summary>The marker's own columns in the epoch's table. On SQLite, the marker is the file's <c>user_version</c>.</summary>
     public static (string Name, string Type)[] ColumnsFor(DatabaseEngine engine) =>
         engine.Provider == DatabaseProvider.PostgreSql ? PostgreSqlColumns : [];
 
@@ -80,7 +88,7 @@ internal static class RestoreMarker
                 $"SELECT EXISTS (SELECT FROM {Table} WHERE marked_epoch = epoch AND {HasMoved})", cancellationToken),
             DatabaseProvider.Sqlite => await connection.ExecuteAsync<int>("PRAGMA user_version", cancellationToken)
                 == await ReadUserVersionOfEpochAsync(connection, cancellationToken),
-            _ => false,
+            _ => await connection.ExecuteAsync<bool>(HasMySqlMark, cancellationToken),
         };
 
     /// <summary>Writes the marker for the current epoch. Every transaction that changes the epoch's row must do that.</summary>
@@ -100,6 +108,11 @@ internal static class RestoreMarker
             var version = isRestored ? await ReadUserVersionOfEpochAsync(connection, cancellationToken) : 0;
             await connection.ExecuteAsync($"PRAGMA user_version = {version}", cancellationToken);
         }
+        else
+        {
+            var update = isRestored ? MySqlMark : $"created_at = NULL WHERE {MySqlMark}";
+            await connection.ExecuteAsync($"UPDATE {Table} SET {update}", cancellationToken);
+        }
     }
 
     /// <summary>Declares this database the live one.</summary>
@@ -108,21 +121,22 @@ internal static class RestoreMarker
         connection => WriteAsync(connection, database.Engine, isRestored: false, cancellationToken), cancellationToken);
 
     /// <summary>
-    /// For a member that delivers. Its database is live, even if logical replication has moved the data to another table, or an
-    /// older member has replaced the epoch.
+    /// For a member that delivers. Its database is live, even if logical replication has moved the data to another table, an
+    /// older member has replaced the epoch, or a MySQL replica that was seeded from a backup has been promoted.
     /// </summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public static async Task KeepCurrentAsync(Database database, CancellationToken cancellationToken)
     {
         const string IsOutdated = $"SELECT EXISTS (SELECT FROM {Table} WHERE marked_epoch IS DISTINCT FROM epoch OR {HasMoved})";
-        if (database.Provider != DatabaseProvider.PostgreSql)
+        if (database.Provider == DatabaseProvider.Sqlite)
         {
             return;
         }
 
         await database.EnsureAsync(DatabaseEpoch.Definition, cancellationToken);
+        var query = database.Provider == DatabaseProvider.PostgreSql ? IsOutdated : HasMySqlMark;
         var isOutdated = await database.Reserved.ReadAsync(
-            connection => connection.ExecuteAsync<bool>(IsOutdated, cancellationToken), cancellationToken);
+            connection => connection.ExecuteAsync<bool>(query, cancellationToken), cancellationToken);
         if (isOutdated)
         {
             await ClearAsync(database.Reserved, cancellationToken);

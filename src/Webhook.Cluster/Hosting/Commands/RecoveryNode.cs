@@ -195,7 +195,7 @@ internal sealed class RecoveryNode : IRecoveryNode
             {
                 throw new RecoveryException(
                     $"These nodes are using the database: {string.Join(", ", live.Select(row => row.Address))}. Stop all nodes. "
-                        + "If they have been running on the restored database, restore it again.");
+                        + "If this is a restored backup, and they have been running on it, restore it again.");
             }
 
             await Task.Delay(PollInterval, clock);

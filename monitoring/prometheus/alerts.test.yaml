@@ -360,6 +360,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'webhook_outbox_stray_tables{database="db/tenants",instance="a"}', values: '2x9 0x5' }
+      - { series: 'webhook_outbox_stray_tables{database="db/tenants",instance="b"}', values: '2x9 0x5' }
+      - { series: 'webhook_outbox_stray_tables{database="db/starting",instance="a"}', values: '0x3 1x2 0x8' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: WebhookOutboxStrayTable, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: WebhookOutboxStrayTable
+        exp_alerts:
+          - exp_labels: { severity: critical, database: db/tenants }
+            exp_annotations: { summary: 'Stray outbox tables: 2. The outbox in db/tenants has found events in other schemas that are not being sent.', runbook: docs/monitoring.md#webhookoutboxstraytable }
+      - { eval_time: 10m, alertname: WebhookOutboxStrayTable, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
       - { series: 'webhook_outboxes_incomplete{instance="a"}', values: '0x4 1x10' }
       - { series: 'webhook_outboxes_incomplete{instance="b"}', values: '0x4 1x10' }
     alert_rule_test:

@@ -142,6 +142,26 @@ internal static partial class OutboxLog
             + "events, so check lesson_outbox and lesson_outbox_kept for forgeries")]
     public static partial void AnonRevoked(ILogger logger, string? database);
 
+    [LoggerMessage(
+        LogLevel.Error,
+        "Events in {Tables} are not being sent, because the outbox in {Database} reads only its own lesson_outbox. Make your "
+            + "service insert every tenant's events into that table, then move these rows there. See "
+            + "docs/monitoring.md#webhookoutboxstraytable")]
+    public static partial void StrayTablesFound(ILogger logger, string tables, string? database);
+
+    [LoggerMessage(LogLevel.Information, "The outbox in {Database} no longer finds stray events in other schemas")]
+    public static partial void StrayTablesGone(ILogger logger, string? database);
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "The outbox in {Database} may not read {Count} tables named lesson_outbox in other schemas, so it cannot report stray "
+            + "events there. To include those tables, let its user select their id column")]
+    public static partial void StrayTablesUnreadable(ILogger logger, string? database, int count);
+
+    [LoggerMessage(
+        LogLevel.Warning, "The outbox in {Database} failed to search other schemas for stray events; will retry. {Error}")]
+    public static partial void StraySearchFailed(ILogger logger, string? database, string error);
+
     [LoggerMessage(LogLevel.Warning, "The outbox in {Database} may not see all its events. {Error}")]
     public static partial void RowsHidden(ILogger logger, string? database, string error);
 

@@ -100,7 +100,7 @@ internal sealed class OutboxDispatcher(
         Activity.Current = null;
         OutboxMetrics.StartCounters();
         var purge = table.Kept is null ? Task.CompletedTask : PurgeAsync(stoppingToken);
-        Task[] loops = [RunAsync(stoppingToken), OutboxMetrics.MeasureAsync(table, stoppingToken), purge];
+        Task[] loops = [RunAsync(stoppingToken), OutboxMetrics.MeasureAsync(table, logger, stoppingToken), purge];
         return Task.WhenAll(loops);
     }
 

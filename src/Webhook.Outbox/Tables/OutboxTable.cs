@@ -42,6 +42,7 @@ internal sealed class OutboxTable
         Eraser = new LearnerEraser(_database, keepsEvents: Kept is not null);
         Invalid = new InvalidRows(_database);
         PublicAccess = new PublicAccess(_database);
+        StrayTables = new StrayTables(_database);
     }
 
     public CheckpointStore Checkpoints { get; }
@@ -51,6 +52,8 @@ internal sealed class OutboxTable
     public InvalidRows Invalid { get; }
 
     public PublicAccess PublicAccess { get; }
+
+    public StrayTables StrayTables { get; }
 
     public FullQueues FullQueues { get; } = new();
 

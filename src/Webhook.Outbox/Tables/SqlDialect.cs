@@ -85,6 +85,22 @@ internal sealed class SqlDialect
                 OR has_table_privilege(r.oid, c.oid, 'DELETE, TRUNCATE'))
             ORDER BY 1, 2
             """,
+        // A table without pages is empty. Statistics would be cheaper, but a crash or a failover resets them.
+        // Row-level security could hide another outbox's row 0.
+        FindOtherOutboxTables =
+            """
+            SELECT format('%I.lesson_outbox', n.nspname),
+              has_schema_privilege(n.oid, 'USAGE') AND has_column_privilege(c.oid, a.attnum, 'SELECT')
+                AND NOT row_security_active(c.oid)
+            FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid
+            WHERE c.relname = 'lesson_outbox' AND c.oid <> to_regclass('lesson_outbox') AND c.relpersistence <> 't'
+              AND CASE WHEN c.relname <> 'lesson_outbox' THEN false
+                WHEN c.relkind = 'r' THEN pg_relation_size(c.oid) > 0 ELSE c.relkind = 'p' END
+              AND a.attname = 'id' AND a.atttypid IN ('bigint'::regtype, 'integer'::regtype)
+            ORDER BY n.nspname
+            """,
+        // Shorter than deadlock_timeout. Outside a transaction block, SET LOCAL would log a warning.
+        YieldToMigrations = "DO $$ BEGIN PERFORM set_config('lock_timeout', '200ms', true); END $$;\n",
         LockRows = " FOR UPDATE",
         InSeconds = seconds => $"now() + interval '{seconds} seconds'",
         // The cast also suits columns without a time zone, which some ORMs' schema dumps produce. They hold local times.
@@ -192,6 +208,14 @@ internal sealed class SqlDialect
         FindWrongPayloadTypes = "SELECT CAST(table_name AS char), CAST(data_type AS char), 'mediumblob' "
             + "FROM information_schema.columns WHERE table_schema = DATABASE() AND column_name = 'payload' "
             + "AND table_name IN ('lesson_outbox', 'lesson_outbox_kept') AND data_type NOT IN ('mediumblob', 'longblob')",
+        FindOtherOutboxTables =
+            """
+            SELECT CAST(concat('`', replace(table_schema, '`', '``'), '`.lesson_outbox') AS char), privileges LIKE '%select%'
+            FROM information_schema.columns
+            WHERE table_name = 'lesson_outbox' AND table_schema <> DATABASE()
+              AND column_name = 'id' AND data_type IN ('bigint', 'int')
+            ORDER BY 1
+            """,
         LockRows = " FOR UPDATE",
         InSeconds = seconds => $"UTC_TIMESTAMP() + INTERVAL {seconds} SECOND",
         InsertOrIgnore = rows => $"INSERT IGNORE INTO {rows}",
@@ -236,6 +260,18 @@ internal sealed class SqlDialect
     /// a grant to <c>PUBLIC</c>.
     /// </summary>
     public string FindPublicGrants { get; private init; } = "SELECT 1 LIMIT 0";
+
+    /// <summary>
+    /// A query for the quoted name of each <c>lesson_outbox</c> in another schema that may have rows, and whether this user can
+    /// read all of its ids.
+    /// </summary>
+    public string FindOtherOutboxTables { get; private init; } = "SELECT 1 LIMIT 0";
+
+    /// <summary>
+    /// Precedes a query that locks several tables, so that the query fails instead of a migration that would deadlock with it.
+    /// MySQL prefers the migration by itself.
+    /// </summary>
+    public string YieldToMigrations { get; private init; } = "";
 
     public string SubscriptionId { get; private init; } = "subscription_id";
 

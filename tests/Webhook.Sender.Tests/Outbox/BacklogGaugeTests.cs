@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Webhook.Messages;
 using Webhook.Outbox;
 
@@ -68,14 +67,14 @@ public sealed class BacklogGaugeTests(ServiceDatabases databases) : IClassFixtur
         var cluster = new FakeLessonEventSender { Answer = e => new Rejected(e.SubscriptionId, e.EventId, RejectReason.Overloaded, null, "Busy.") };
         await using (await ServiceInstance.StartAsync(database.Connect, cluster))
         {
-            await Eventually.TrueAsync(() => Scrape(table.DatabaseName).Count == 3, "the gauges are reported");
-            var gauges = Scrape(table.DatabaseName);
+            await Eventually.TrueAsync(() => OutboxGauges.Read(table.DatabaseName).Count == 3, "the gauges are reported");
+            var gauges = OutboxGauges.Read(table.DatabaseName);
             Assert.Equal(2, gauges["webhook.outbox.unsent {event}"]);
             Assert.InRange(gauges["webhook.outbox.oldest_age s"], 3_600, (DateTimeOffset.UtcNow - Start).TotalSeconds);
             Assert.InRange(gauges["webhook.outbox.stalled_age s"], 3_600, (DateTimeOffset.UtcNow - Start).TotalSeconds);
         }
 
-        Assert.Empty(Scrape(table.DatabaseName));
+        Assert.Empty(OutboxGauges.Read(table.DatabaseName));
     }
 
     [Fact]
@@ -100,30 +99,4 @@ public sealed class BacklogGaugeTests(ServiceDatabases databases) : IClassFixtur
 
     private static Task<Backlog> MeasureAsync(ServiceDatabase database, DateTimeOffset now) =>
         new OutboxTable(database.Connect).MeasureBacklogAsync(now, CancellationToken.None);
-
-    private static Dictionary<string, double> Scrape(string? database)
-    {
-        var values = new Dictionary<string, double>();
-        using var listener = new MeterListener();
-        listener.InstrumentPublished = (instrument, self) =>
-        {
-            if (instrument is { IsObservable: true, Meter.Name: Tracing.SourceName } && instrument.Name.StartsWith("webhook.outbox.", StringComparison.Ordinal))
-            {
-                self.EnableMeasurementEvents(instrument);
-            }
-        };
-        listener.SetMeasurementEventCallback<long>((instrument, value, tags, _) => Record(instrument, value, tags[0]));
-        listener.SetMeasurementEventCallback<double>((instrument, value, tags, _) => Record(instrument, value, tags[0]));
-        listener.Start();
-        listener.RecordObservableInstruments();
-        return values;
-
-        void Record(Instrument instrument, double value, KeyValuePair<string, object?> tag)
-        {
-            if (tag.Key == "database" && Equals(tag.Value, database))
-            {
-                values[$"{instrument.Name} {instrument.Unit}"] = value;
-            }
-        }
-    }
 }

@@ -32,7 +32,7 @@ public sealed class ServiceDatabases : IDisposable
             // A pooled connection caches the schema, and reports a new table as missing while another connection holds the lock.
             Sqlite => $"Data Source={_folder.File}.{Interlocked.Increment(ref _files)};Pooling=False",
             PostgreSql => (await _postgres.NewDatabaseAsync()).ConnectionString,
-            _ => (await _mariaDb.NewDatabaseAsync()).ConnectionString,
+            _ => await WithOwnUserAsync((await _mariaDb.NewDatabaseAsync()).ConnectionString),
         };
         var database = new ServiceDatabase(() => kind switch
         {
@@ -42,6 +42,16 @@ public sealed class ServiceDatabases : IDisposable
         });
         await new LessonOutbox(database.Connect, new LessonOutboxOptions { KeepAccepted = keepAccepted }).CreateTableAsync();
         return database;
+    }
+
+    /// <summary>The shared server's user would see other tests' outboxes, and report them as stray tables.</summary>
+    private static async Task<string> WithOwnUserAsync(string connectionString)
+    {
+        var settings = new MySqlConnectionStringBuilder(connectionString) { UserID = $"u{Guid.NewGuid():N}"[..32] };
+        await new ServiceDatabase(() => new MySqlConnection($"{connectionString};Pooling=false")).ExecuteAsync(
+            $"CREATE USER {settings.UserID} IDENTIFIED BY '{settings.Password}'; "
+                + $"GRANT ALL ON `{settings.Database}`.* TO {settings.UserID}");
+        return settings.ConnectionString;
     }
 }
 

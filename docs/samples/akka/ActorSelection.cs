@@ -12,7 +12,7 @@ using var system = ActorSystem.Create("lessons", config.WithFallback(MessagesSer
 
 var lesson = new LessonCompleted(
     "customer-1",
-    "attempt-4712",
+    "attempt-5e07b8a3c1f94d62a7e0b94d13c6f2a8",
     new User("1", "Sample Sampleson", "sample@example.com"),
     new Lesson("1000", "A Sample Lesson"),
     DateTimeOffset.UtcNow);

@@ -20,7 +20,7 @@ await host.StartAsync();
 
 var lesson = new LessonCompleted(
     "customer-1",
-    "attempt-4711",
+    "attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2",
     new User("1", "Sample Sampleson", "sample@example.com"),
     new Lesson("1000", "A Sample Lesson"),
     DateTimeOffset.UtcNow);

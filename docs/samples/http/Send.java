@@ -28,7 +28,7 @@ class Send {
     }
 
     public static void main(String[] arguments) throws Exception {
-        var response = send("customer-1", "attempt-4711", Files.readString(Path.of("lesson.json")));
+        var response = send("customer-1", "attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2", Files.readString(Path.of("lesson.json")));
         System.out.println(response.statusCode() + " " + response.body());
     }
 }

@@ -18,5 +18,5 @@ async function send(subscription, eventId, lesson) {
   }
 }
 
-const [status, body] = await send("customer-1", "attempt-4711", await readFile("lesson.json"));
+const [status, body] = await send("customer-1", "attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2", await readFile("lesson.json"));
 console.log(status, body);

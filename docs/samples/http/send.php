@@ -22,4 +22,4 @@ function send(string $subscription, string $eventId, string $lesson): array
     }
 }
 
-echo implode(' ', send('customer-1', 'attempt-4711', file_get_contents('lesson.json')));
+echo implode(' ', send('customer-1', 'attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2', file_get_contents('lesson.json')));

@@ -27,4 +27,4 @@ def send(subscription, event_id, lesson):
         time.sleep(int(retry_after or 1))
 
 
-print(*send("customer-1", "attempt-4711", open("lesson.json", "rb").read()))
+print(*send("customer-1", "attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2", open("lesson.json", "rb").read()))

@@ -17,4 +17,4 @@ def send_event(subscription, event_id, lesson)
   end
 end
 
-puts send_event("customer-1", "attempt-4711", File.read("lesson.json")).join(" ")
+puts send_event("customer-1", "attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2", File.read("lesson.json")).join(" ")

@@ -55,6 +55,7 @@ app.MapPost("/attempts", async (Attempt attempt, LessonsContext lessons) =>
 app.MapPost("/attempts/{id}/complete", async (int id, Grade grade, LessonsContext lessons, LessonOutbox outbox) =>
 {
     // Fix the id and the time outside the delegate, so that a retry builds the same event. Whole seconds survive any database.
+    var eventId = $"attempt-{Guid.NewGuid():N}";
     var completedAt = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
     return await lessons.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
     {
@@ -73,7 +74,7 @@ app.MapPost("/attempts/{id}/complete", async (int id, Grade grade, LessonsContex
             return attempt.ScorePercent == grade.ScorePercent ? Results.NoContent() : Results.Conflict();
         }
 
-        attempt.Complete(grade.ScorePercent, completedAt);
+        attempt.Complete(eventId, grade.ScorePercent, completedAt);
         await lessons.SaveChangesAsync();
         await outbox.AddAsync(attempt.ToEvent(), transaction.GetDbTransaction());
         await transaction.CommitAsync();
@@ -103,18 +104,20 @@ class Attempt
     public required string LessonId { get; set; }
     public required string LessonTitle { get; set; }
     public string? EmployeeNumber { get; set; }
+    public string? EventId { get; private set; }
     public decimal? ScorePercent { get; private set; }
     public DateTimeOffset? CompletedAt { get; private set; }
 
-    public void Complete(decimal? scorePercent, DateTimeOffset completedAt)
+    public void Complete(string eventId, decimal? scorePercent, DateTimeOffset completedAt)
     {
+        EventId = eventId;
         ScorePercent = scorePercent;
         CompletedAt = completedAt;
     }
 
     public LessonCompleted ToEvent() => new(
         SubscriptionId: Customer,
-        EventId: $"attempt-{Id}",
+        EventId: EventId!,
         new User(LearnerId, LearnerName, Email: "") { ExtUid = EmployeeNumber },
         new Lesson(LessonId, LessonTitle),
         CompletedAt!.Value)

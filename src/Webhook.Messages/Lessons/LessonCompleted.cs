@@ -10,7 +10,8 @@ namespace Webhook.Messages;
 /// </param>
 /// <param name="EventId">
 /// The idempotency key, chosen by the sender: 1–128 characters of <c>A–Z a–z 0–9 _ : -</c>. Resending an event with the same id
-/// is safe. Different events need different ids, and so does a regraded result, such as <c>attempt-4711-2</c>.
+/// is safe. Use <c>attempt-</c> and 32 random hex digits, stored with the attempt, because a row's id can repeat after a restore
+/// or failover. For a regraded result, append a revision, such as <c>-2</c>.
 /// </param>
 /// <param name="User">The learner.</param>
 /// <param name="Lesson">The lesson.</param>

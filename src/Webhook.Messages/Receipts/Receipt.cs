@@ -53,7 +53,8 @@ public sealed record Rejected(string SubscriptionId, string EventId, RejectReaso
     internal const string ConflictDetail =
         "The cluster already has an event with this id, but with a different payload. If the result is unchanged, keep its id, "
         + "or the customer will receive it twice; check whether a value such as a timestamp was rounded. If the result was "
-        + "regraded, send it with a revision in its id, such as attempt-4711-2. A different event needs a new id too.";
+        + "regraded, append a revision to its id, such as -2. A different event needs a new, random id, because row ids repeat "
+        + "after a restore or failover.";
 
     /// <summary>
     /// For <see cref="RejectReason.OutboxFull"/>, how long to wait before retrying while the queue drains. Null if the queue is

@@ -6,8 +6,8 @@ public sealed class AkkaSampleTests(SharedNode shared) : IClassFixture<SharedNod
     private const string Usings = "global using System; global using System.Threading.Tasks;";
 
     [Theory]
-    [InlineData("PipeTo", "attempt-4711")]
-    [InlineData("ActorSelection", "attempt-4712")]
+    [InlineData("PipeTo", "attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2")]
+    [InlineData("ActorSelection", "attempt-5e07b8a3c1f94d62a7e0b94d13c6f2a8")]
     public async Task The_sample_gets_its_receipt_and_its_event_is_delivered(string name, string eventId)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

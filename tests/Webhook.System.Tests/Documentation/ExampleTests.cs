@@ -142,7 +142,8 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             .Replace("http://localhost:5000", app.Urls.Single(), StringComparison.Ordinal).Replace("customer-1", "service-1", StringComparison.Ordinal);
         Assert.Equal("1", await ToolRun.OfAsync("bash", "-c", $"{curl.TrimEnd()} --fail"));
         await endpoint.CountAsync(1);
-        Assert.Equal("attempt-1", endpoint.All[0].WebhookId);
+        var eventId = endpoint.All[0].WebhookId!;
+        Assert.Matches("^attempt-[0-9a-f]{32}$", eventId);
         var payload = JsonNode.Parse(endpoint.All[0].Body)!;
         Assert.Equal(("E-17", 87.5m), ((string?)payload["user"]!["ext_uid"], (decimal?)payload["score_percent"]));
         var rebuilt = (LessonCompleted)field.DeclaringType!.GetMethod("Rebuild")!.Invoke(null, null)!;
@@ -153,13 +154,13 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         await database.UntilHandedOverAsync();
         Assert.Equal(3, field.DeclaringType.GetField("Calls")!.GetValue(null));
         Assert.Empty(await database.ReasonsAsync());
-        Assert.Equal(["attempt-1"], await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept"));
+        Assert.Equal([eventId], await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept"));
         Assert.Single(endpoint.All);
         await app.StopAsync();
         await run;
         string[] resend = [.. settings, "--resend-since", "2000-01-01T00:00:00Z"];
         await Task.Run(() => service.EntryPoint!.Invoke(null, [resend]));
-        Assert.Equal(["attempt-1"], await database.ReadAsync("SELECT event_id FROM lesson_outbox WHERE expires_at IS NULL"));
+        Assert.Equal([eventId], await database.ReadAsync("SELECT event_id FROM lesson_outbox WHERE expires_at IS NULL"));
         string[] erase = [.. settings, "--erase-learner", "1"];
         await Task.Run(() => service.EntryPoint!.Invoke(null, [erase]));
         Assert.Empty(await database.ReadAsync("SELECT id FROM lesson_outbox WHERE id <> 0 UNION SELECT id FROM lesson_outbox_kept"));
@@ -171,7 +172,8 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         const string setup = """
             using Webhook.Messages;
             using Xunit;
-            var lesson = new LessonCompleted("customer-1", "attempt-4711", new User("1", "", ""), new Lesson("1", "T"), DateTimeOffset.UtcNow);
+            var lesson = new LessonCompleted("customer-1", "attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2",
+                new User("1", "", ""), new Lesson("1", "T"), DateTimeOffset.UtcNow);
 
             """;
         var samples = Unindent(Sample("outbox/Program.cs") + Sample("SendEvent.cs") + Sample("akka/PipeTo.cs") + Sample("akka/ActorSelection.cs"));

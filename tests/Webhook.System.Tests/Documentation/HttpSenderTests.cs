@@ -23,7 +23,7 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         await shared.Node.CreateAsync(subscription, endpoint.Url);
         await using var node = await FlakyNode.StartAsync(shared.Node);
         Assert.StartsWith("202 ", await RunAsync(language, subscription, node.Url), StringComparison.Ordinal);
-        Assert.Equal(Enumerable.Repeat("attempt-4711", 3), node.Keys);
+        Assert.Equal(Enumerable.Repeat("attempt-9f2c41d7e85b4a06b3d1c7a0e64f58b2", 3), node.Keys);
         await endpoint.CountAsync(1);
 
         Assert.StartsWith("404 ", await RunAsync(language, "nobody", $"{node.Url}/"), StringComparison.Ordinal);

@@ -16,7 +16,7 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
         printf 'gem "%s"\n' railties activerecord pg mysql2 sqlite3 > Gemfile
         bin/rails generate migration CreateLessonOutbox
         cp "$SAMPLES/create_lesson_outbox.rb" db/migrate/*_create_lesson_outbox.rb
-        bin/rails generate model Attempt customer learner_id learner_name lesson_id lesson_title completed_at:datetime
+        bin/rails generate model Attempt event_id customer learner_id learner_name lesson_id lesson_title completed_at:datetime
         cp "$SAMPLES/outbox_event.rb" "$SAMPLES/attempt.rb" app/models
         bin/rails db:migrate
         bin/rails db:migrate:redo STEP=2
@@ -46,9 +46,13 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
         """;
 
     private const string DjangoLesson = """
-        /usr/bin/python3 manage.py shell --command 'import attempts, os, types; from django.utils import timezone
-        attempts.complete_lesson(types.SimpleNamespace(save=lambda: None, pk=1, customer=os.environ["CUSTOMER"], learner_id=7,
-            learner_name="Ann", lesson_id=1, lesson_title="T", completed_at=timezone.now()))'
+        /usr/bin/python3 manage.py shell --command 'import attempts, os; from django.utils import timezone
+        from django.db import connection, models
+        Attempt = type("Attempt", (models.Model,), dict(
+            __module__="outbox.models", event_id=models.CharField(max_length=128, null=True), customer=os.environ["CUSTOMER"],
+            learner_id=7, learner_name="Ann", lesson_id=1, lesson_title="T", completed_at=timezone.now()))
+        with connection.schema_editor() as editor: editor.create_model(Attempt)
+        attempts.complete_lesson(Attempt())'
         """;
 
     /// <summary>Treats <c>bigserial</c> as an identity column, which <c>schema.rb</c> cannot describe.</summary>
@@ -188,7 +192,7 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
         await relay.UntilLoggedAsync("first checkpoint");
         await endpoint.CountAsync(1);
         await Open(url).UntilHandedOverAsync();
-        Assert.Equal(["attempt-1"], await Open(url).ReadAsync("SELECT event_id FROM lesson_outbox_kept"));
+        Assert.Matches("^attempt-[0-9a-f]{32}$", Assert.Single(await Open(url).KeptIdsAsync()));
     }
 
     private async Task RunAsync(string script, string url, string customer = "")

@@ -20,8 +20,14 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         # Reads the schema first: before Rails 8, a SQLite transaction that starts by reading does not wait for locks.
         [Attempt, OutboxEvent].each(&:new)
         Attempt.transaction do
-          Attempt.create!(id: 11, completed_at: Time.now, **attempt)
-          abort "An attempt that was created as complete has no event" unless OutboxEvent.exists?(event_id: "attempt-11")
+          event_id = Attempt.create!(id: 11, completed_at: Time.now, **attempt).event_id
+          abort "An attempt that was created as complete has no event" unless OutboxEvent.exists?(event_id: event_id)
+          # A row id that repeats, as after a failover, and a double submit without the guide's lock.
+          Attempt.delete(11)
+          [Attempt.create!(id: 11, **attempt), Attempt.find(11)].each { |record| record.update!(completed_at: Time.now) }
+          second_id = Attempt.find(11).event_id
+          abort "The event id repeated" if second_id == event_id
+          abort "A double submit changed the event id" unless OutboxEvent.where(event_id: second_id).count == 2
           raise ActiveRecord::Rollback
         end
         # The model's other callbacks neither hide the completion nor repeat it.
@@ -37,7 +43,7 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
             record = model.create!(id: 11, completed_at: completed_at, **attempt)
             record.update(lesson_title: "Edited")
             record.update!(lesson_title: "T", completed_at: Time.now)
-            count = OutboxEvent.where(event_id: "attempt-11").count
+            count = OutboxEvent.where(event_id: record.reload.event_id).count
             abort "Case #{index} has #{count} events" unless count == 1
             raise ActiveRecord::Rollback
           end
@@ -68,6 +74,7 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         from attempts import complete_lesson
 
         class Attempt(models.Model):
+            event_id = models.CharField(max_length=128, null=True)
             customer = models.TextField(default=os.environ["CUSTOMER"])
             learner_id, learner_name = models.IntegerField(default=7), models.TextField(default=os.environ["NAME"])
             lesson_id, lesson_title = models.IntegerField(default=1), models.TextField(default="T")
@@ -76,7 +83,13 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
                 app_label, db_table = "lessons", "attempts"
 
         with transaction.atomic():
-            complete_lesson(Attempt(id=12))
+            # A double submit keeps the event id. A row id that repeats, as after a failover, does not.
+            first, second, later = Attempt(id=12), Attempt(id=12), Attempt(id=12)
+            complete_lesson(first)
+            complete_lesson(second)
+            Attempt.objects.filter(id=12).delete()
+            complete_lesson(later)
+            assert first.event_id == second.event_id != later.event_id
             transaction.set_rollback(True)
 
         # The first commit fails: on SQLite it rolls back, and on a server only its reply is lost.
@@ -106,8 +119,14 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         foreach ([13 => 'rollBack', 3 => 'commit'] as $id => $end) {
             $db->beginTransaction();
             $db->exec("INSERT INTO attempts (id) VALUES ($id)");
-            addLessonEvent($db, ['id' => $id, 'customer' => getenv('CUSTOMER'), 'learner_id' => 7,
-                'learner_name' => getenv('NAME'), 'lesson_id' => 1, 'lesson_title' => 'T', 'completed_at' => new DateTime()]);
+            $attempt = ['id' => $id, 'customer' => getenv('CUSTOMER'), 'learner_id' => 7,
+                'learner_name' => getenv('NAME'), 'lesson_id' => 1, 'lesson_title' => 'T', 'completed_at' => new DateTime()];
+            addLessonEvent($db, $attempt);
+            if ($end == 'rollBack') {
+                addLessonEvent($db, $attempt);
+                $count = $db->query("SELECT count(*) FROM lesson_outbox JOIN attempts a USING (event_id) WHERE a.id = $id");
+                $count->fetchAll()[0][0] == 2 or throw new Exception('A double submit changed the event id');
+            }
             $db->$end();
         }
         """;
@@ -136,14 +155,17 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         await database.ExecuteAsync(Guide.CodeIn("sql").Single().Replace("customer-1", customer, StringComparison.Ordinal));
         await database.ExecuteAsync(
             "CREATE TABLE attempts (id integer PRIMARY KEY, customer text, learner_id integer, learner_name text, lesson_id "
-                + $"integer, lesson_title text, completed_at timestamp) {(scheme == "mysql2" ? "CHARACTER SET utf8mb4" : "")}");
+                + "integer, lesson_title text, completed_at timestamp, event_id varchar(128)) "
+                + (scheme == "mysql2" ? "CHARACTER SET utf8mb4" : ""));
         await RunAsync("ruby", "-e", Ruby);
         // Only Debian's own Python sees Debian's Django.
         await RunAsync("/usr/bin/python3", "-Bc", Python);
         await RunAsync("php", "-r", Php);
 
         await endpoint.CountAsync(4);
-        Assert.Equal(["first-event", "attempt-1", "attempt-2", "attempt-3"], endpoint.All.Select(post => post.WebhookId));
+        var stored = await database.ReadAsync("SELECT event_id FROM attempts ORDER BY id");
+        Assert.All(stored, id => Assert.Matches("^attempt-[0-9a-f]{32}$", id));
+        Assert.Equal(["first-event", .. stored], endpoint.All.Select(post => post.WebhookId));
         Assert.All(endpoint.All.Skip(1), post => Assert.Equal(Name, (string?)JsonNode.Parse(post.Body)!["user"]!["name"]));
         await database.UntilHandedOverAsync();
         Assert.Equal(0, await relay.StopAsync());

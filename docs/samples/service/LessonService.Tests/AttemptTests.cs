@@ -11,7 +11,7 @@ public sealed class AttemptTests
 
     [Fact]
     public void An_attempt_makes_a_valid_event() =>
-        Assert.Null(EventCheck.Check(Sample.ToEvent(1, DateTimeOffset.UtcNow)).Fault);
+        Assert.Null(EventCheck.Check(Sample.ToEvent("event-1", DateTimeOffset.UtcNow)).Fault);
 
     [Fact]
     public async Task Saving_an_attempt_sends_its_event()
@@ -23,7 +23,8 @@ public sealed class AttemptTests
         response.EnsureSuccessStatusCode();
         var sent = await service.Sender.WaitForEventAsync();
         var payload = JsonNode.Parse(sent.Payload.Span)!;
-        Assert.Equal(("customer-1", "attempt-1"), (sent.SubscriptionId, sent.EventId));
+        Assert.Equal("customer-1", sent.SubscriptionId);
+        Assert.Matches("^attempt-[0-9a-f]{32}$", sent.EventId);
         Assert.Equal(87.5m, (decimal?)payload["score_percent"]);
         Assert.Equal("Sales", (string?)payload["user"]!["custom_fields"]!["Department"]);
     }

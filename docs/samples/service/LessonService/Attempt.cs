@@ -7,9 +7,9 @@ public sealed record Attempt(
     string Customer, string LearnerId, string LearnerName, string? Department, string LessonId, string LessonTitle,
     decimal? ScorePercent)
 {
-    public LessonCompleted ToEvent(long id, DateTimeOffset completedAt) => new(
+    public LessonCompleted ToEvent(string eventId, DateTimeOffset completedAt) => new(
         SubscriptionId: Customer,
-        EventId: $"attempt-{id}",
+        EventId: eventId,
         new User(LearnerId, LearnerName, Email: "") { CustomFields = new CustomFields().Add("Department", Department) },
         new Lesson(LessonId, LessonTitle),
         completedAt)

@@ -14,6 +14,7 @@ public sealed class AttemptStore(string database, LessonOutbox outbox)
         command.CommandText = """
             CREATE TABLE IF NOT EXISTS attempts (
               id integer PRIMARY KEY AUTOINCREMENT,
+              event_id text NOT NULL,
               customer text NOT NULL,
               learner_id text NOT NULL,
               lesson_id text NOT NULL,
@@ -32,22 +33,25 @@ public sealed class AttemptStore(string database, LessonOutbox outbox)
         await using var connection = new SqliteConnection(database);
         await connection.OpenAsync();
 
+        var eventId = $"attempt-{Guid.NewGuid():N}";
         await using var transaction = await connection.BeginTransactionAsync();
-        var id = await InsertAsync(connection, attempt, completedAt);
-        await outbox.AddAsync(attempt.ToEvent(id, completedAt), transaction);
+        var id = await InsertAsync(connection, attempt, eventId, completedAt);
+        await outbox.AddAsync(attempt.ToEvent(eventId, completedAt), transaction);
         await transaction.CommitAsync();
         return id;
     }
 
-    private static async Task<long> InsertAsync(SqliteConnection connection, Attempt attempt, DateTimeOffset completedAt)
+    private static async Task<long> InsertAsync(
+        SqliteConnection connection, Attempt attempt, string eventId, DateTimeOffset completedAt)
     {
         // CreateCommand joins the connection's open transaction.
         await using var command = connection.CreateCommand();
         command.CommandText = """
-            INSERT INTO attempts (customer, learner_id, lesson_id, score_percent, completed_at)
-            VALUES ($customer, $learner, $lesson, $score, $completed)
+            INSERT INTO attempts (event_id, customer, learner_id, lesson_id, score_percent, completed_at)
+            VALUES ($event, $customer, $learner, $lesson, $score, $completed)
             RETURNING id
             """;
+        command.Parameters.AddWithValue("$event", eventId);
         command.Parameters.AddWithValue("$customer", attempt.Customer);
         command.Parameters.AddWithValue("$learner", attempt.LearnerId);
         command.Parameters.AddWithValue("$lesson", attempt.LessonId);

@@ -67,9 +67,10 @@ public sealed class BacklogGaugeTests(ServiceDatabases databases) : IClassFixtur
         var cluster = new FakeLessonEventSender { Answer = e => new Rejected(e.SubscriptionId, e.EventId, RejectReason.Overloaded, null, "Busy.") };
         await using (await ServiceInstance.StartAsync(database.Connect, cluster))
         {
-            await Eventually.TrueAsync(() => OutboxGauges.Read(table.DatabaseName).Count == 3, "the gauges are reported");
+            await Eventually.TrueAsync(() => OutboxGauges.Read(table.DatabaseName).Count == 4, "the gauges are reported");
             var gauges = OutboxGauges.Read(table.DatabaseName);
             Assert.Equal(2, gauges["webhook.outbox.unsent {event}"]);
+            Assert.Equal(0, gauges["webhook.outbox.stray_tables {table}"]);
             Assert.InRange(gauges["webhook.outbox.oldest_age s"], 3_600, (DateTimeOffset.UtcNow - Start).TotalSeconds);
             Assert.InRange(gauges["webhook.outbox.stalled_age s"], 3_600, (DateTimeOffset.UtcNow - Start).TotalSeconds);
         }

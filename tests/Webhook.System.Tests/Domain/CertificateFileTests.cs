@@ -33,7 +33,9 @@ public sealed class CertificateFileTests : IDisposable
         }
 
         await RunAsync("openssl crl2pkcs7 -nocrl -certfile certificate -outform DER -out chain");
-        Assert.Equal(expected.Certificates, ReadText(PemEncoding.WriteString("CERTIFICATE", BytesOf("chain"))).Certificates);
+        Assert.All(
+            ["CERTIFICATE", "X509 CERTIFICATE", "CMS", "PKCS #7 SIGNED DATA"],
+            label => Assert.Equal(expected with { Key = null }, ReadText(PemEncoding.WriteString(label, BytesOf("chain")))));
 
         await RunAsync("openssl rsa -in key -outform DER -out der");
         Assert.Contains("PEM", ErrorOf("der"), StringComparison.Ordinal);

@@ -131,6 +131,25 @@ public sealed class TlsSettingsRulesTests
         }
     }
 
+    [Theory]
+    [InlineData("CERTIFICATE REQUEST", "CSR")]
+    [InlineData("NEW CERTIFICATE REQUEST", "CSR")]
+    [InlineData("X509 CRL", "CRL")]
+    [InlineData("RSA PUBLIC KEY", "No certificate")]
+    [InlineData("X9.42 DH PARAMETERS", "No certificate")]
+    [InlineData("DSA PARAMETERS", "No certificate")]
+    public void A_block_that_is_neither_a_certificate_nor_a_key_is_skipped_but_refused_alone(string label, string error)
+    {
+        static CertificateFile Read(string text) => CertificateFile.Read(Encoding.UTF8.GetBytes(text), null);
+
+        var block = $"-----BEGIN {label}-----\nMAA=\n-----END {label}-----\n";
+
+        Assert.Equal(Read(Client.Key + Client.Pem), Read(block + Client.Key + Client.Pem));
+        Assert.Equal(Read(Root.Pem), Read(Root.Pem + block));
+        Assert.Equal(Read(Client.Key), Read(Client.Key + block));
+        Assert.Contains(error, Assert.Throws<FormatException>(() => Read(block)).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Text_that_is_still_encoded_is_refused_with_its_cause()
     {

@@ -18,25 +18,29 @@ public static class DatabaseTls
     /// <param name="isUrl">Whether the advice must use a URL's parameters instead of a connection string's keywords.</param>
     public static string? Describe(Exception failure, bool isUrl = false)
     {
-        var (ca, require, disable) = (failure is MySqlException, isUrl) switch
+        var (ca, verifyCa, require, disable) = (failure is MySqlException, isUrl) switch
         {
-            (false, false) => ("Root Certificate", "SSL Mode=Require", "SSL Mode=Disable"),
-            (false, true) => ("sslrootcert", "sslmode=require", "sslmode=disable"),
-            (true, false) => ("SSL CA", "SSL Mode=Required", "SSL Mode=Disabled"),
-            (true, true) => ("ssl-ca", "ssl-mode=REQUIRED", "ssl-mode=DISABLED"),
+            (false, false) => ("Root Certificate", "SSL Mode=VerifyCA", "SSL Mode=Require", "SSL Mode=Disable"),
+            (false, true) => ("sslrootcert", "sslmode=verify-ca", "sslmode=require", "sslmode=disable"),
+            (true, false) => ("SSL CA", "SSL Mode=VerifyCA", "SSL Mode=Required", "SSL Mode=Disabled"),
+            (true, true) => ("ssl-ca", "ssl-mode=VERIFY_CA", "ssl-mode=REQUIRED", "ssl-mode=DISABLED"),
         };
         var target = isUrl ? "the URL's parameters" : "the connection string";
         return failure switch
         {
             NpgsqlException { InnerException: AggregateException { InnerException: { } first } } => Describe(first, isUrl),
+            MySqlException when failure.GetBaseException() is ServerCertificateException { IsNameMismatch: true } refused =>
+                $"TLS handshake failed: {refused.Message}; check the host name; if your CA's certificates lack it, as on Cloud "
+                    + $"SQL, use {verifyCa} in {target}, which still verifies the server against {ca}",
             MySqlException when failure.GetBaseException() is ServerCertificateException refused =>
-                $"TLS handshake failed: {refused.Message}; check the host name and {ca}, or relax the SSL mode as described in "
-                    + "\"Verify the server's certificate\" in docs/databases.md",
+                $"TLS handshake failed: {refused.Message}; check {ca}, and see \"Verify the server's certificate\" in "
+                    + "docs/databases.md",
             // The drivers' own checks do not say which test the certificate failed.
             DbException { InnerException: AuthenticationException } =>
                 "TLS handshake failed; the server's certificate must have this host name, must not have expired, and must be "
-                    + $"from a trusted root CA; for a private CA, add {ca}={CaFile} to {target}; to encrypt without verifying "
-                    + $"the server, use {require} instead",
+                    + $"from a trusted root CA; for a private CA, add {ca}={CaFile} to {target}; if that CA's certificates lack "
+                    + $"the host name, as on Cloud SQL, also use {verifyCa}, which still verifies the server against that file; "
+                    + $"as a last resort, use {require} instead of both, which encrypts but accepts any server",
             NpgsqlException { InnerException: { } inner } when IsUnreadableFile(inner) =>
                 $"TLS handshake failed: cannot read a certificate; check {ca} and any client certificate",
             NpgsqlException { InnerException: null, SqlState: null } or MySqlException { InnerException: null, SqlState: null }

@@ -51,7 +51,7 @@ public static class MySqlCaFile
             if (certificate is not X509Certificate2 server || chain is null
                 || (checksName && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)))
             {
-                throw new ServerCertificateException("the server has no certificate for this host name");
+                throw new ServerCertificateException("the server has no certificate for this host name", isNameMismatch: true);
             }
 
             chain.ChainPolicy.RevocationMode = checksRevocation ? X509RevocationMode.Online : X509RevocationMode.NoCheck;
@@ -137,4 +137,8 @@ public static class MySqlCaFile
 
 /// <summary>The server's certificate was refused.</summary>
 /// <param name="reason">A description in the form of <see cref="DatabaseFault.Describe"/>.</param>
-internal sealed class ServerCertificateException(string reason) : AuthenticationException(reason);
+/// <param name="isNameMismatch">Whether the certificate lacks the host name.</param>
+internal sealed class ServerCertificateException(string reason, bool isNameMismatch = false) : AuthenticationException(reason)
+{
+    public bool IsNameMismatch => isNameMismatch;
+}

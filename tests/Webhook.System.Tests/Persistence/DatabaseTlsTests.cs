@@ -194,6 +194,32 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [InlineData(DatabaseProvider.PostgreSql, "Root Certificate", "sslrootcert")]
+    [InlineData(DatabaseProvider.MySql, "SSL CA", "ssl-ca")]
+    public async Task First_advice_for_a_certificate_without_the_host_name_works_and_still_verifies(
+        string provider, string keyword, string parameter)
+    {
+        await StartAsync(provider);
+        using var unrelated = new EndpointAuthority(name: "Unrelated authority");
+        var caFile = Save("ca.pem", _root.Pem);
+        var wrongFile = Save("wrong.pem", unrelated.Pem);
+
+        var nodeMode = FirstMode(await MigrateRemoteAsync("other", $"{keyword}={caFile}"));
+        Assert.Equal("SSL Mode=VerifyCA", nodeMode);
+        Assert.Null(await MigrateRemoteAsync("other", $"{keyword}={caFile};{nodeMode}"));
+
+        var relayMode = FirstMode(await CheckRelayAsync($"{parameter}={caFile}"));
+        Assert.Matches("(?i)=verify.ca$", relayMode);
+        Assert.Null(await CheckRelayAsync($"{parameter}={caFile}&{relayMode}"));
+        Assert.Matches("TLS", await CheckRelayAsync($"{parameter}={wrongFile}&{relayMode}"));
+
+        static string FirstMode(string? error) => Regex.Match(error ?? "", @"(SSL Mode|ssl-?mode)=[\w-]+").Value;
+
+        Task<string?> CheckRelayAsync(string query) =>
+            RunRemoteAsync("install-step", "check-relay", "outbox", "relay", Url("other", query));
+    }
+
+    [Theory]
     [InlineData(DatabaseProvider.PostgreSql, "Root Certificate")]
     [InlineData(DatabaseProvider.MySql, "SSL CA")]
     public async Task Install_finds_a_standby_that_cannot_be_verified_but_ignores_a_relays_other_faults(

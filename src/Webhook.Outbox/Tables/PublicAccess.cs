@@ -26,8 +26,17 @@ internal sealed class PublicAccess(OutboxDatabase database)
 
         if (grants.Count > 0)
         {
-            throw new OutboxSetupException(Describe(grants));
+            throw new OutboxSetupException($"No events are sent, because {Describe(grants)}");
         }
+    }
+
+    /// <summary>Returns why <see cref="CloseAsync"/> would throw, or null. Changes nothing.</summary>
+    public async Task<string?> PredictRefusalAsync(CancellationToken cancellation)
+    {
+        var grants = await ReadAsync(cancellation).ConfigureAwait(false);
+        return grants.TrueForAll(grant => grant is { Role: "anon", IsRevocable: true, IsPublic: false, IsInherited: false })
+            ? null
+            : $"This version would send no events, because {Describe(grants)}";
     }
 
     private static string Describe(List<Grant> grants)
@@ -35,7 +44,7 @@ internal sealed class PublicAccess(OutboxDatabase database)
         var roles = grants.Select(grant => grant.Role).Distinct().ToList();
         var grantees = grants.Exists(grant => grant.IsPublic) ? roles.Append("PUBLIC") : roles;
         var secure = grants.Select(grant => $"ALTER TABLE {grant.Table} ENABLE ROW LEVEL SECURITY;").Distinct();
-        return $"No events are sent, because users of a public API could read or forge them as {string.Join(" or ", roles)}. "
+        return $"users of a public API could read or forge them as {string.Join(" or ", roles)}. "
             + "First check the waiting rows of lesson_outbox for forgeries. Then run this as the tables' owner: "
             + $"REVOKE ALL ON {Tables(grants)} FROM {string.Join(", ", grantees)}; If your service needs those rights, or "
             + $"they are inherited, add policies for your service and the relay instead, and run: {string.Join(' ', secure)}";
@@ -53,9 +62,9 @@ internal sealed class PublicAccess(OutboxDatabase database)
 
         return await database.ReadAsync(
             sql => sql.FindPublicGrants, [],
-            row => new Grant(row.GetString(0), row.GetString(1), row.GetBoolean(2), row.GetBoolean(3)),
+            row => new Grant(row.GetString(0), row.GetString(1), row.GetBoolean(2), row.GetBoolean(3), row.GetBoolean(4)),
             cancellation).ConfigureAwait(false);
     }
 
-    private sealed record Grant(string Table, string Role, bool IsRevocable, bool IsPublic);
+    private sealed record Grant(string Table, string Role, bool IsRevocable, bool IsPublic, bool IsInherited);
 }

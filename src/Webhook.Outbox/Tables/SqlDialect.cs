@@ -74,15 +74,16 @@ internal sealed class SqlDialect
             """,
         // With row-level security, the owner's policies decide who has access.
         FindPublicGrants =
-            """
+            $"""
             SELECT c.oid::regclass::text, r.rolname::text,
               pg_has_role(c.relowner, 'USAGE') AND r.oid IN (SELECT grantee FROM aclexplode(c.relacl)),
-              0 IN (SELECT grantee FROM aclexplode(c.relacl))
+              {HasRowAccess("'public'")},
+              EXISTS (SELECT 1 FROM pg_roles g
+                WHERE g.oid <> r.oid AND pg_has_role(r.oid, g.oid, 'USAGE') AND {HasRowAccess("g.oid")})
             FROM pg_class c, pg_roles r
             WHERE c.oid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) AND NOT c.relrowsecurity
               AND r.rolname IN ('anon', 'authenticated') AND has_schema_privilege(r.oid, c.relnamespace, 'USAGE')
-              AND (has_any_column_privilege(r.oid, c.oid, 'SELECT, INSERT, UPDATE')
-                OR has_table_privilege(r.oid, c.oid, 'DELETE, TRUNCATE'))
+              AND {HasRowAccess("r.oid")}
             ORDER BY 1, 2
             """,
         // A table without pages is empty. Statistics would be cheaper, but a crash or a failover resets them.
@@ -256,8 +257,8 @@ internal sealed class SqlDialect
     public string FindTablesWithHiddenRows { get; private init; } = "SELECT 1 LIMIT 0";
 
     /// <summary>
-    /// A query for each table and API role with access to it, whether this user can revoke that access, and whether the table has
-    /// a grant to <c>PUBLIC</c>.
+    /// A query for each table and API role with access to its rows, whether this user can revoke the role's own rights, and
+    /// whether the role also has access through <c>PUBLIC</c>, and through another role.
     /// </summary>
     public string FindPublicGrants { get; private init; } = "SELECT 1 LIMIT 0";
 
@@ -356,6 +357,10 @@ internal sealed class SqlDialect
             .Select(id => id.ToString(CultureInfo.InvariantCulture))
             .Chunk(LocksScannedRows ? 1 : OutboxDatabase.BatchSize)
             .Select(chunk => $"{statement(chunk is [var id] ? $"id = {id}" : $"id IN ({string.Join(',', chunk)})")};"));
+
+    /// <summary>A condition on the table <c>c</c>. Supabase also grants <c>TRUNCATE</c>, but its API cannot use that.</summary>
+    private static string HasRowAccess(string role) =>
+        $"(has_any_column_privilege({role}, c.oid, 'SELECT, INSERT, UPDATE') OR has_table_privilege({role}, c.oid, 'DELETE'))";
 
     private static string InsertRow0(string now) =>
         $"INSERT INTO lesson_outbox (id, subscription_id, event_id, payload, expires_at) VALUES (0, '', '', '', {now}) "

@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
+using Webhook.Cluster.Hosting.Installation;
 using Webhook.Harness.Databases;
 using Webhook.Messages;
 using Webhook.Outbox;
@@ -74,6 +76,58 @@ public sealed class PublicAccessTests
         await owner.CommitAsync(service.Outbox, Lessons.Sample("a", "event-2"));
         await owner.ExecuteAsync(Regex.Match(error, "REVOKE.*?;").Value);
         await owner.UntilHandedOverAsync();
+    }
+
+    [Fact]
+    public async Task Rights_that_the_API_cannot_use_do_not_stop_the_outbox()
+    {
+        await using var server = await PostgresServer.StartNewAsync();
+        var owner = await WithDefaultGrantsAsync(server);
+        await owner.ExecuteAsync("GRANT TRUNCATE, REFERENCES, TRIGGER ON ALL TABLES IN SCHEMA public TO anon, authenticated");
+        await using var service = await ServiceHost.StartAsync(owner.Connect, _cluster);
+
+        await owner.CommitAsync(service.Outbox, Lessons.Sample("a", "event-1"));
+
+        await owner.UntilHandedOverAsync();
+        Assert.DoesNotContain(service.Log, line => line.Level >= LogLevel.Warning);
+    }
+
+    [Fact]
+    public async Task Install_refuses_exactly_the_grants_that_would_stop_the_relay_and_revokes_nothing()
+    {
+        await using var server = await PostgresServer.StartNewAsync();
+        var owner = await WithDefaultGrantsAsync(server);
+        await owner.ExecuteAsync("""
+            CREATE ROLE app LOGIN PASSWORD 'app'; GRANT ALL ON lesson_outbox TO app;
+            CREATE ROLE readers; GRANT readers TO anon
+            """);
+        var asApp = $"{server.ConnectionString};Username=app;Password=app";
+        foreach (var (grants, database, isRefused) in new[]
+        {
+            ("TRUNCATE ON lesson_outbox TO anon, authenticated, PUBLIC", asApp, false),
+            ("ALL ON lesson_outbox TO anon", server.ConnectionString, false),
+            ("ALL ON lesson_outbox TO anon", asApp, true),
+            ("DELETE ON lesson_outbox TO authenticated", server.ConnectionString, true),
+            ("SELECT ON lesson_outbox TO anon, PUBLIC", server.ConnectionString, true),
+            ("SELECT ON lesson_outbox TO anon, readers", server.ConnectionString, true),
+        })
+        {
+            await owner.ExecuteAsync($"REVOKE ALL ON lesson_outbox FROM anon, authenticated, readers, PUBLIC; GRANT {grants}");
+            var before = await owner.ReadAsync(Grantees);
+
+            var failure = await Record.ExceptionAsync(() => CheckAsync(database));
+
+            Assert.Matches(isRefused ? "would send no events.*REVOKE" : "^$", failure?.Message ?? "");
+            Assert.Equal(before, await owner.ReadAsync(Grantees));
+            var access = new OutboxTable(() => new NpgsqlConnection(database)).PublicAccess;
+            var refusal = await Record.ExceptionAsync(() => access.CloseAsync(NullLogger.Instance, default));
+            Assert.Equal(isRefused, refusal is OutboxSetupException);
+        }
+
+        // A database that the relay cannot use is no reason to stay behind.
+        await CheckAsync($"{asApp};Password=wrong");
+
+        static Task CheckAsync(string database) => RelayCheck.RunAsync(["outbox", "relay", $"--database={database}"]);
     }
 
     private static async Task<ServiceDatabase> WithDefaultGrantsAsync(PostgresServer server)

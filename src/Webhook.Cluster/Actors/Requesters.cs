@@ -59,7 +59,7 @@ internal sealed class EventRequester(IActorRef sender, SubscriptionServices serv
 
         services.Admission.Release();
         services.Receipts.Record(receipt);
-        sender.Tell(receipt is Rejected rejected ? rejected with { Learner = null, Lesson = null } : receipt);
+        sender.Tell(receipt is Rejected rejected ? rejected.WithoutDetails() : receipt);
         _writing?.Dispose();
         Tracing.SetRejection(accepting, (receipt as Rejected)?.Reason);
         accepting?.Dispose();

@@ -32,6 +32,10 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LessonSummary? Lesson { get; init; }
 
+    /// <summary>The event's type, or <c>(invalid name)</c>. Omitted for a lesson, and if no type could be read.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Type { get; init; }
+
     /// <summary>Whether the rejection causes a warning. A cancelled subscription no longer wanted the event.</summary>
     internal bool IsFinal => !Retryable && Reason != RejectReason.NoSubscription;
 
@@ -65,6 +69,7 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
         now)
     {
         Problem = receipt.Problem,
+        Type = EventType.Clean(receipt.Type),
         HasMore = receipt.HasMore == true,
     };
 

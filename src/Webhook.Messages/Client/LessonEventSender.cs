@@ -153,7 +153,8 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
             return SendCoreAsync(checkedEvent.Canonical!, cancellation);
         }
 
-        if (_reports.Create(rejection) is { } report)
+        var type = EventType.Read(original.SubscriptionId, original.Payload);
+        if (_reports.Create(rejection with { Type = type }) is { } report)
         {
             _transport.Report(report.WithDetailsOf(original.Payload));
         }

@@ -17,8 +17,11 @@ internal sealed class RejectionReports(TimeProvider clock)
 
     private readonly Lock _lock = new();
 
-    /// <summary>The subscriptions that were told in this second that reports are being skipped.</summary>
-    private readonly HashSet<string> _told = new(StringComparer.Ordinal);
+    /// <summary>
+    /// The subscriptions that were told in this second that reports are being skipped. Each type counts separately, because a
+    /// node ignores the reports of an unselected type.
+    /// </summary>
+    private readonly HashSet<(string Subscription, string? Type)> _told = [];
     private long _since = clock.GetTimestamp();
     private int _available = MaxBurst;
 
@@ -42,7 +45,7 @@ internal sealed class RejectionReports(TimeProvider clock)
             {
                 _available--;
             }
-            else if (_told.Count >= MaxPerSecond || !_told.Add(Truncate(rejected.SubscriptionId)))
+            else if (_told.Count >= MaxPerSecond || !_told.Add((Truncate(rejected.SubscriptionId), rejected.Type)))
             {
                 return null;
             }

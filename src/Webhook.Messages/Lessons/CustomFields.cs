@@ -54,13 +54,7 @@ public sealed class CustomFields : IEquatable<CustomFields>
     /// <exception cref="JsonException">
     /// <paramref name="value"/> contains a token that is not valid JSON, such as a constructor.
     /// </exception>
-    public CustomFields Add(string name, JToken? value)
-    {
-        using var text = new StringWriter(CultureInfo.InvariantCulture);
-        using var writer = new ExactWriter(text);
-        (value ?? JValue.CreateNull()).WriteTo(writer);
-        return AddJson(name, text.ToString());
-    }
+    public CustomFields Add(string name, JToken? value) => AddJson(name, ToJson(value ?? JValue.CreateNull()));
 
     /// <summary>
     /// Adds all properties of a Json.NET object, in order. See <see cref="CustomFields"/> for parser settings that preserve the
@@ -95,6 +89,14 @@ public sealed class CustomFields : IEquatable<CustomFields>
     /// <inheritdoc />
     public override int GetHashCode() =>
         _fields.Count == 0 ? 0 : HashCode.Combine(_fields.Count, _fields[0].Key, _fields[^1].Value);
+
+    internal static string ToJson(JToken token)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        using var writer = new ExactWriter(text);
+        token.WriteTo(writer);
+        return PayloadText.Valid(text.ToString());
+    }
 
     private CustomFields Append(string name, string json)
     {

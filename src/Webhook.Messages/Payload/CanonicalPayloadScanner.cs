@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Text;
+using System.Text;
 
 namespace Webhook.Messages;
 
@@ -15,6 +16,9 @@ internal static class CanonicalPayloadScanner
 {
     /// <summary>Limits the quadratic search for duplicate property names.</summary>
     private const int MaxFields = 16;
+
+    /// <summary>Well below the reader's limit on nesting.</summary>
+    private const int MaxDepth = 8;
 
     /// <summary>Up to this length, no label of a host name can exceed the DNS limit.</summary>
     private const int MaxHostLength = 63;
@@ -35,8 +39,9 @@ internal static class CanonicalPayloadScanner
     {
         try
         {
+            var root = EventType.NameIn(payload.Span).IsEmpty ? PayloadField.Root : PayloadField.TypedRoot;
             return payload.Length <= Limits.PayloadBytes
-                && Fields(payload.Span, PayloadField.Root) is > 0 and var length
+                && Fields(payload.Span, root) is > 0 and var length
                 && length == payload.Length;
         }
         catch (Exception e) when (e is not OutOfMemoryException)
@@ -60,37 +65,23 @@ internal static class CanonicalPayloadScanner
         return PayloadJson.WriterOptions.Encoder!.FindFirstCharacterToEncodeUtf8(from.Slice(1, length)) < 0 ? length + 2 : 0;
     }
 
-    /// <summary>Scans a flat object with unique property names.</summary>
-    public static int AnyObject(ReadOnlySpan<byte> from)
+    /// <summary>Scans an object with unique property names.</summary>
+    public static int AnyObject(ReadOnlySpan<byte> from) => Properties(from, depth: 1);
+
+    /// <summary>Scans an object that has no property <c>user</c>.</summary>
+    public static int Data(ReadOnlySpan<byte> from) => Properties(from, depth: 1, forbidden: "\"user\""u8);
+
+    /// <summary>Scans the name of any type but that of lessons.</summary>
+    public static int TypeName(ReadOnlySpan<byte> from)
     {
-        if (from.StartsWith("{}"u8))
+        var length = Text(from);
+        Span<char> name = stackalloc char[EventType.MaxLength];
+        if (length == 0 || !Encoding.UTF8.TryGetChars(from[1..(length - 1)], name, out var count))
         {
-            return 2;
+            return 0;
         }
 
-        Span<Range> names = stackalloc Range[MaxFields];
-        var at = 0;
-        for (var count = 0; count < MaxFields && at < from.Length && from[at] == (count == 0 ? (byte)'{' : (byte)','); count++)
-        {
-            at++;
-            var name = at..(at + TextOrEmpty(from[at..]));
-            if (IsDuplicate(from, names[..count], from[name]))
-            {
-                return 0;
-            }
-
-            names[count] = name;
-            at = name.End.Value;
-            var length = at + 1 < from.Length && from[at] == (byte)':' ? Scalar(from[(at + 1)..]) : 0;
-            if (length == 0)
-            {
-                return 0;
-            }
-
-            at += 1 + length;
-        }
-
-        return at > 0 && at < from.Length && from[at] == (byte)'}' ? at + 1 : 0;
+        return EventType.IsValid(name[..count]) && name[..count] is not EventType.Lesson ? length : 0;
     }
 
     /// <summary>Scans a UTC timestamp whose fractional seconds have no trailing zeros.</summary>
@@ -191,8 +182,64 @@ internal static class CanonicalPayloadScanner
     private static bool StartsWithField(ReadOnlySpan<byte> from, byte before, PayloadField field) =>
         !from.IsEmpty && from[0] == before && from[1..].StartsWith(field.Prefix);
 
-    private static int Scalar(ReadOnlySpan<byte> from) => from[0] switch
+    private static int Properties(ReadOnlySpan<byte> from, int depth, ReadOnlySpan<byte> forbidden = default)
     {
+        if (from.StartsWith("{}"u8))
+        {
+            return 2;
+        }
+
+        Span<Range> names = stackalloc Range[MaxFields];
+        var at = 0;
+        for (var count = 0; count < MaxFields && at < from.Length && from[at] == (count == 0 ? (byte)'{' : (byte)','); count++)
+        {
+            at++;
+            var name = at..(at + TextOrEmpty(from[at..]));
+            if (IsDuplicate(from, names[..count], from[name]) || Ascii.EqualsIgnoreCase(from[name], forbidden))
+            {
+                return 0;
+            }
+
+            names[count] = name;
+            at = name.End.Value;
+            var length = at + 1 < from.Length && from[at] == (byte)':' ? Value(from[(at + 1)..], depth) : 0;
+            if (length == 0)
+            {
+                return 0;
+            }
+
+            at += 1 + length;
+        }
+
+        return at > 0 && at < from.Length && from[at] == (byte)'}' ? at + 1 : 0;
+    }
+
+    private static int Items(ReadOnlySpan<byte> from, int depth)
+    {
+        if (from.StartsWith("[]"u8))
+        {
+            return 2;
+        }
+
+        var at = 0;
+        while (at + 1 < from.Length && from[at] == (at == 0 ? (byte)'[' : (byte)','))
+        {
+            var length = Value(from[(at + 1)..], depth);
+            if (length == 0)
+            {
+                return 0;
+            }
+
+            at += 1 + length;
+        }
+
+        return at > 0 && at < from.Length && from[at] == (byte)']' ? at + 1 : 0;
+    }
+
+    private static int Value(ReadOnlySpan<byte> from, int depth) => from[0] switch
+    {
+        (byte)'{' => depth < MaxDepth ? Properties(from, depth + 1) : 0,
+        (byte)'[' => depth < MaxDepth ? Items(from, depth + 1) : 0,
         (byte)'"' => TextOrEmpty(from),
         (byte)'t' => from.StartsWith("true"u8) ? 4 : 0,
         (byte)'f' => from.StartsWith("false"u8) ? 5 : 0,

@@ -74,6 +74,55 @@ internal static class PayloadRules
         }
     }
 
+    /// <summary>Copies the name of an event type.</summary>
+    public static RuleResult TypeName(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
+    {
+        var reader = PayloadJson.Open(value.Span);
+        if (reader.TokenType == JsonTokenType.Null)
+        {
+            return RuleResult.Absent;
+        }
+
+        var type = reader.TokenType == JsonTokenType.String ? reader.GetString() : null;
+        if (type == EventType.Lesson)
+        {
+            return RuleResult.Invalid($"The type {EventType.Lesson} is reserved") with
+            {
+                Hint = "Send a lesson without a type, with user, lesson and completed_at",
+            };
+        }
+
+        if (!EventType.IsValid(type))
+        {
+            return RuleResult.Invalid($"The value is {ValueTexts.Describe(reader)}");
+        }
+
+        writer.WriteString(name, type);
+        return RuleResult.Written;
+    }
+
+    /// <summary>Copies a typed event's own fields. A learner must not be among them, because no erasure looks there.</summary>
+    public static RuleResult Data(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
+    {
+        var reader = PayloadJson.Open(value.Span);
+        var isObject = reader.TokenType == JsonTokenType.StartObject;
+        while (isObject && reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            if (string.Equals(reader.GetString(), "user", StringComparison.OrdinalIgnoreCase))
+            {
+                return RuleResult.Invalid("Searches and erasures would not find a learner in data") with
+                {
+                    Part = ".user",
+                    Hint = "Move user to the top level",
+                };
+            }
+
+            reader.Skip();
+        }
+
+        return AnyObject(name, value, writer);
+    }
+
     /// <summary>Copies an integer from 0 to 100.</summary>
     public static RuleResult IntegerPercent(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {

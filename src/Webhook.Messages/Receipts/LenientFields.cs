@@ -23,15 +23,7 @@ internal static class LenientFields
         string? first = null, second = null;
         try
         {
-            payload = payload[..Math.Min(payload.Length, maxBytes)];
-            var json = PayloadText.TryDecode(payload, out var decoded) is null ? decoded : payload;
-            var reader = new Utf8JsonReader(json.Span, Lenient);
-            if (reader.Read() && reader.TokenType == JsonTokenType.String)
-            {
-                // The JSON was encoded twice.
-                reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(reader.GetString()!), Lenient);
-            }
-
+            var reader = Open(payload[..Math.Min(payload.Length, maxBytes)]);
             var isInParent = false;
             while ((first is null || second is null) && reader.Read())
             {
@@ -40,7 +32,7 @@ internal static class LenientFields
                     continue;
                 }
 
-                var name = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
+                var name = NameAt(reader);
                 if (reader.CurrentDepth == 1)
                 {
                     isInParent = Ascii.EqualsIgnoreCase(name, parent);
@@ -59,6 +51,48 @@ internal static class LenientFields
 
         return (first, second);
     }
+
+    /// <summary>Reads the top-level <c>type</c>. Null if that fails, or if the payload has a <c>lesson</c>.</summary>
+    public static string? ReadType(ReadOnlyMemory<byte> payload)
+    {
+        string? type = null;
+        try
+        {
+            // Read all of an oversized payload, because sorted keys put the type after the data.
+            var reader = Open(payload);
+            while (reader.Read())
+            {
+                if (reader is not { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 })
+                {
+                    continue;
+                }
+
+                if (Ascii.EqualsIgnoreCase(NameAt(reader), "lesson"u8))
+                {
+                    return null;
+                }
+
+                type ??= Ascii.EqualsIgnoreCase(NameAt(reader), "type"u8) ? ReadValue(reader) : null;
+            }
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // A type before the error still counts.
+        }
+
+        return type;
+    }
+
+    private static Utf8JsonReader Open(ReadOnlyMemory<byte> payload)
+    {
+        var json = PayloadText.TryDecode(payload, out var decoded) is null ? decoded : payload;
+        var reader = new Utf8JsonReader(json.Span, Lenient);
+        var isEncodedTwice = reader.Read() && reader.TokenType == JsonTokenType.String;
+        return isEncodedTwice ? new Utf8JsonReader(Encoding.UTF8.GetBytes(reader.GetString()!), Lenient) : reader;
+    }
+
+    private static ReadOnlySpan<byte> NameAt(Utf8JsonReader reader) =>
+        reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
 
     /// <summary>Reads ahead on a copy of the reader.</summary>
     private static string? ReadValue(Utf8JsonReader reader) =>

@@ -42,8 +42,8 @@ public sealed record Duplicate(string SubscriptionId, string EventId) : Receipt(
 /// <see cref="RetryAfter"/>, are worth retrying.
 /// </param>
 /// <param name="Field">
-/// The path of the invalid field, such as <c>lesson.retake_score</c>; null unless <paramref name="Reason"/> is
-/// <see cref="RejectReason.Invalid"/>.
+/// For <see cref="RejectReason.Invalid"/>, the path of the invalid field, such as <c>lesson.retake_score</c>. For
+/// <see cref="RejectReason.NoSubscription"/>, <c>type</c> if the subscription has not selected the event's type. Otherwise null.
 /// </param>
 /// <param name="Detail">A human-readable description of the problem and its fix. The wording may change.</param>
 [Newtonsoft.Json.JsonConverter(typeof(ReceiptConverter.Off))]
@@ -76,18 +76,28 @@ public sealed record Rejected(string SubscriptionId, string EventId, RejectReaso
     [JsonInclude]
     internal RejectedLesson? Lesson { get; init; }
 
+    /// <summary>Set like <see cref="Learner"/>, unless the event counts as a lesson.</summary>
+    [JsonInclude]
+    internal string? Type { get; init; }
+
     /// <summary>True in a sender's report if the sender is skipping reports for this subscription.</summary>
     [JsonInclude]
     internal bool? HasMore { get; init; }
 
-    internal Rejected WithDetailsOf(ReadOnlyMemory<byte> payload) =>
-        this with { Learner = RejectedLearner.Read(payload), Lesson = RejectedLesson.Read(payload) };
+    internal Rejected WithDetailsOf(ReadOnlyMemory<byte> payload) => this with
+    {
+        Learner = RejectedLearner.Read(payload),
+        Lesson = RejectedLesson.Read(payload),
+        Type = EventType.Read(SubscriptionId, payload),
+    };
+
+    internal Rejected WithoutDetails() => this with { Learner = null, Lesson = null, Type = null };
 }
 
 /// <summary>Why the cluster rejected an event.</summary>
 public enum RejectReason
 {
-    /// <summary>No subscription has this id, or it was cancelled.</summary>
+    /// <summary>No subscription has this id, or it was cancelled, or it has not selected the event's type.</summary>
     NoSubscription,
 
     /// <summary>A field is missing, unknown or out of range. <see cref="Rejected.Field"/> names it.</summary>

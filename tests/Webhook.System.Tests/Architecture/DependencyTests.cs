@@ -23,7 +23,7 @@ public sealed class DependencyTests
         ["Clustering"],
         ["Telemetry"],
         ["Security"],
-        ["Problems", "Sweeps"],
+        ["Catalog", "Problems", "Sweeps"],
     ];
 
     private static readonly Lazy<ArchUnitNET.Domain.Architecture> Code =

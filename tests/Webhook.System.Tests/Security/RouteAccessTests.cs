@@ -20,6 +20,7 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/subscriptions/{id}/events", "sender operator"),
         ("GET /v1/outboxes/{id}/checkpoint", "sender operator"),
         ("PUT /v1/outboxes/{id}/checkpoint", "sender operator"),
+        ("GET /v1/event-types", "reader support helpdesk operator"),
         ("GET /v1/audit", "reader support helpdesk operator"),
         ("GET /v1/cluster", "reader support helpdesk operator"),
         ("GET /v1/outboxes", "reader support helpdesk operator"),

@@ -50,6 +50,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         ["client_certificate"] = new { client_certificate = Client.Pem, client_key = Client.Key },
         ["client_key"] = new { client_certificate = Client.Pem, client_key = Client.Key },
         ["trusted_ca"] = new { trusted_ca = Client.Pem },
+        ["event_types"] = new { event_types = "course.completed" },
     };
 
     /// <summary>Who may set and remove each setting. It repeats the table, so that no permission changes by accident.</summary>
@@ -67,6 +68,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         ["client_certificate"] = SettingAccess.CustomerToo,
         ["client_key"] = SettingAccess.CustomerToo,
         ["trusted_ca"] = SettingAccess.CustomerToo,
+        ["event_types"] = SettingAccess.CustomerToo,
     };
 
     /// <summary>The settings that leave the request to the endpoint as it is, so that changing them ends no suspension.</summary>
@@ -116,8 +118,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         "client_certificate", "client_key", "trusted_ca",
         // The signing secret has a button that rotates it.
         "secret",
-        // The filter has its own dialog.
-        "filter",
+        // These have their own dialogs.
+        "filter", "event_types",
     ];
 
     private readonly ApiNode _node;
@@ -216,7 +218,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         var shown = await _node.GetAsync($"/v1/subscriptions/{id}");
         if (setting is TextSettingField)
         {
-            Assert.Equal((string?)SampleOf(name)[name], shown.GetProperty(name).GetString());
+            var value = shown.GetProperty(name);
+            Assert.Equal((string?)SampleOf(name)[name], (value.ValueKind == JsonValueKind.Array ? value[0] : value).GetString());
         }
 
         await Eventually.TrueAsync(

@@ -68,6 +68,32 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", new AcceptEvent("_operations", "customer-1:7:suspended", Payload) { HappenedAt = At }, "news");
 
     [Fact]
+    public void Typed_events_and_lists_have_manifests_that_an_older_node_cannot_read()
+    {
+        var change = SettingsChange.None with { EventTypes = "course.completed" };
+        object[] messages =
+        [
+            new AcceptEvent(Id, "event-1", SampleEvent.Create("course.completed")),
+            new PutSubscription(Id, change, Discard: null),
+            new CreateSubscription(Id, change, Discard: null),
+            new AcceptInvitation(Id, change),
+        ];
+        Assert.Equal(["ca2", "cp7", "cn6", "ci2"], messages.Select(ClusterRecords.Table.ManifestOf));
+        Assert.All(messages, message => GoldenFile.Check(ClusterRecords.Table, "cluster", message));
+    }
+
+    [Fact]
+    public void Notifications_and_the_removal_of_a_list_keep_the_manifests_that_an_older_node_reads()
+    {
+        object[] messages =
+        [
+            new AcceptEvent("_operations", "1", Webhook.Domain.Notifications.NotificationBody.Sample) { HappenedAt = At },
+            new PutSubscription(Id, SettingsChange.None with { EventTypes = (string?)null }, Discard: null),
+        ];
+        Assert.Equal(["ca1", "cp6"], messages.Select(ClusterRecords.Table.ManifestOf));
+    }
+
+    [Fact]
     public void A_resent_event_is_still_a_resend_on_another_node()
     {
         var bytes = ClusterRecords.Table.Write(new AcceptEvent(Id, "event-1", Payload) { IsResend = true });

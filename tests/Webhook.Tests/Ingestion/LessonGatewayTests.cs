@@ -2,6 +2,8 @@ using System.Buffers;
 using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Logging.Abstractions;
+using Webhook.Cluster.Catalog;
 using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
@@ -34,7 +36,8 @@ public sealed class LessonGatewayTests : TestKit
         });
         directory.Remember(Id);
         var recorder = new Measured().CreateRecorder();
-        _gateway = Sys.ActorOf(Props.Create(() => new LessonGateway(_region, directory, recorder)));
+        var catalog = new EventCatalog(null, TimeProvider.System, NullLogger<EventCatalog>.Instance);
+        _gateway = Sys.ActorOf(Props.Create(() => new LessonGateway(_region, directory, recorder, catalog)));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Hosting;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Catalog;
 using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
@@ -37,9 +38,10 @@ internal static class ActorSetup
                 {
                     var directory = services.GetRequiredService<SubscriptionDirectory>();
                     var recorder = services.GetRequiredService<ReceiptRecorder>();
+                    var catalog = services.GetRequiredService<EventCatalog>();
                     var region = registry.Get<SubscriptionActor>();
                     var gateway = system.ActorOf(
-                        Props.Create(() => new LessonGateway(region, directory, recorder)), LessonGateway.Name);
+                        Props.Create(() => new LessonGateway(region, directory, recorder, catalog)), LessonGateway.Name);
                     registry.Register<LessonGateway>(gateway);
                     system.ActorOf(Props.Create(() => new RetryTrigger(gateway)), "retry-trigger");
                     ClusterClientReceptionist.Get(system).RegisterService(gateway);

@@ -18,7 +18,7 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
     private readonly Lock _gate = new();
     private readonly Queue<(string Subscription, RejectedEvent Event)> _final = [];
     private readonly Dictionary<(string Subscription, RejectReason Reason), Queue<RejectedEvent>> _others = [];
-    private readonly Dictionary<string, RejectionTally> _overflow = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Subscription, string? Type), RejectionTally> _overflow = [];
     private long _bytes;
     private int _otherCount;
 
@@ -58,7 +58,14 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
     {
         lock (_gate)
         {
-            _overflow[subscriptionId] = RejectionTally.Add(_overflow.GetValueOrDefault(subscriptionId), tally)!;
+            // Senders choose the types, so beyond the limit, further types count as lessons.
+            var key = (subscriptionId, tally.Latest.Type);
+            if (_overflow.Count >= MaxOverflows && !_overflow.ContainsKey(key))
+            {
+                key = (subscriptionId, null);
+            }
+
+            _overflow[key] = RejectionTally.Add(_overflow.GetValueOrDefault(key), tally)!;
         }
     }
 
@@ -92,12 +99,12 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
         }
     }
 
-    /// <summary>Removes the counts of the rejections that did not fit, by subscription.</summary>
-    public Dictionary<string, RejectionTally> TakeOverflow()
+    /// <summary>Removes the counts of the rejections that did not fit, by subscription and type.</summary>
+    public Dictionary<(string Subscription, string? Type), RejectionTally> TakeOverflow()
     {
         lock (_gate)
         {
-            var taken = new Dictionary<string, RejectionTally>(_overflow, StringComparer.Ordinal);
+            var taken = _overflow.ToDictionary();
             _overflow.Clear();
             return taken;
         }
@@ -105,7 +112,8 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
 
     /// <summary>An estimate: the objects, plus the texts that a sender controls.</summary>
     private static int SizeOf(RejectedEvent e) =>
-        400 + (2 * new[] { e.EventId, e.Learner?.Email, e.Learner?.Id, e.Lesson?.Id, e.Lesson?.Title }.Sum(t => t?.Length ?? 0));
+        400 + (2 * new[] { e.EventId, e.Type, e.Learner?.Email, e.Learner?.Id, e.Lesson?.Id, e.Lesson?.Title }
+            .Sum(text => text?.Length ?? 0));
 
     private void AddOther(string subscriptionId, RejectedEvent rejected)
     {

@@ -24,6 +24,7 @@ internal sealed class RejectionRecord
         ("id_hash", $"varchar({Security.Encryption.HashKey.HashLength})"),
         ("lesson_id", $"varchar({RejectedLesson.MaxLength})"), ("lesson_title", $"varchar({RejectedLesson.MaxLength})"),
         ("status", "int"), ("status_at", "bigint"), ("first_rejected_at", "bigint"),
+        ("event_type", $"varchar({Messages.EventType.MaxLength})"),
     ];
 
     private static readonly string[] UpdatedColumns =
@@ -89,6 +90,10 @@ internal sealed class RejectionRecord
     [Column("first_rejected_at")]
     public long? FirstRejectedAt { get; set; }
 
+    /// <summary>Null for a lesson.</summary>
+    [Column("event_type")]
+    public string? EventType { get; set; }
+
     public (string Subscription, string Reason, string EventId) Key => (Subscription, Reason, EventId);
 
     public static TableDefinition Define() => new(RejectionTable.Name, engine => $"""
@@ -121,6 +126,7 @@ internal sealed class RejectionRecord
         Status = rejected.IsFinal ? Unresolved : null,
         StatusAt = rejected.At.UtcTicks,
         FirstRejectedAt = rejected.At.UtcTicks,
+        EventType = rejected.Type,
     };
 
     public static Task UpsertAsync(
@@ -131,7 +137,7 @@ internal sealed class RejectionRecord
             rows.Select(r => new object?[]
             {
                 r.Subscription, r.Reason, r.EventId, r.Field, r.Retryable, r.Generation, r.RejectedAt, r.Problem, r.AcceptedLater,
-                r.HashKey, r.EmailHash, r.IdHash, r.LessonId, r.LessonTitle, r.Status, r.StatusAt, r.FirstRejectedAt,
+                r.HashKey, r.EmailHash, r.IdHash, r.LessonId, r.LessonTitle, r.Status, r.StatusAt, r.FirstRejectedAt, r.EventType,
             }),
             cancellationToken);
 
@@ -143,6 +149,7 @@ internal sealed class RejectionRecord
         AcceptedLater = AcceptedLater is not null,
         Resolved = Status == Resolved && StatusAt >= RejectedAt,
         Lesson = (LessonId ?? LessonTitle) is null ? null : new LessonSummary(LessonId ?? "", LessonTitle ?? ""),
+        Type = EventType,
     };
 
     // compat: 0.7

@@ -16,6 +16,7 @@ internal static class RejectionSetup
         .AddSingleton(s => new RejectionLog(
             s.GetRequiredService<RejectionWriter>().Add, s.GetRequiredService<TimeProvider>(),
             s.GetRequiredService<ILogger<RejectionLog>>()))
+        .AddSingleton<IRejectionScreen, RejectionScreen>()
         .AddSingleton<RejectionWriter>()
         .AddHostedService(s => s.GetRequiredService<RejectionWriter>());
 }

@@ -11,8 +11,8 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// rejections leaves the database to valid events. Rejections stay buffered while the database is unavailable.
 /// </summary>
 public sealed partial class RejectionWriter(
-    RejectionTable table, SubscriptionDirectory directory, AcceptingSubscriptions accepting, TimeProvider clock,
-    ILogger<RejectionWriter> log) : BackgroundService
+    RejectionTable table, SubscriptionDirectory directory, IRejectionScreen screen, AcceptingSubscriptions accepting,
+    TimeProvider clock, ILogger<RejectionWriter> log) : BackgroundService
 {
     /// <summary>After each batch, the writer pauses for this multiple of its duration, up to <see cref="Delay"/>.</summary>
     private const int PauseFactor = 4;
@@ -37,7 +37,7 @@ public sealed partial class RejectionWriter(
 
     internal RejectionBuffer Buffer { get; init; } = new();
 
-    /// <summary>Buffers a rejection. It is discarded later if the subscription does not exist.</summary>
+    /// <summary>Buffers a rejection. It is discarded later if its subscription is unknown or has not selected its type.</summary>
     public void Add(string subscriptionId, RejectedEvent rejected)
     {
         Buffer.Add(subscriptionId, rejected, directory.IsKnown(subscriptionId));
@@ -111,12 +111,16 @@ public sealed partial class RejectionWriter(
         try
         {
             _batch = _batch.Count > 0 ? _batch : Buffer.Take(RejectionLedger.BatchSize);
-            var unknown = await FindUnknownAsync(_batch.Select(r => r.Subscription), cancellationToken);
-            _batch.RemoveAll(r => unknown.Contains(r.Subscription));
+            var unwanted = await FindUnwantedAsync(_batch.ConvertAll(r => (r.Subscription, r.Event.Type)), cancellationToken);
+            _batch.RemoveAll(r => unwanted.Contains((r.Subscription, r.Event.Type)));
             await table.AddAsync(_batch, cancellationToken);
-            foreach (var (id, _) in _batch.Where(r => clock.GetUtcNow() - r.Event.At > Late))
+            foreach (var (id, rejected) in _batch)
             {
-                accepting.Add(id);
+                screen.Passed(id, rejected);
+                if (clock.GetUtcNow() - rejected.At > Late)
+                {
+                    accepting.Add(id);
+                }
             }
 
             _batch = [];
@@ -141,10 +145,13 @@ public sealed partial class RejectionWriter(
         {
             foreach (var batch in overflow.ToList().Chunk(RejectionLedger.BatchSize))
             {
-                var unknown = await FindUnknownAsync(batch.Select(tally => tally.Key), cancellationToken);
-                if (Array.FindAll(batch, tally => !unknown.Contains(tally.Key)) is { Length: > 0 } known)
+                var unwanted = await FindUnwantedAsync([.. batch.Select(tally => tally.Key)], cancellationToken);
+                var tallies = batch.Where(tally => !unwanted.Contains(tally.Key))
+                    .GroupBy(tally => tally.Key.Subscription, tally => tally.Value)
+                    .ToDictionary(types => types.Key, types => types.Aggregate((sum, next) => RejectionTally.Add(sum, next)!));
+                if (tallies.Count > 0)
                 {
-                    await table.Ledger.AddUntrackedAsync(known, cancellationToken);
+                    await table.Ledger.AddUntrackedAsync([.. tallies], cancellationToken);
                 }
 
                 Array.ForEach(batch, tally => overflow.Remove(tally.Key));
@@ -152,7 +159,7 @@ public sealed partial class RejectionWriter(
         }
         finally
         {
-            foreach (var (id, tally) in overflow)
+            foreach (var ((id, _), tally) in overflow)
             {
                 Buffer.AddOverflow(id, tally);
             }
@@ -167,16 +174,18 @@ public sealed partial class RejectionWriter(
         }
     }
 
-    /// <summary>The API validates an event before it looks up the subscription.</summary>
-    private async Task<HashSet<string>> FindUnknownAsync(IEnumerable<string> ids, CancellationToken cancellationToken)
+    /// <summary>An event is validated before its subscription is looked up or asked for its types.</summary>
+    private async Task<HashSet<(string Subscription, string? Type)>> FindUnwantedAsync(
+        List<(string Subscription, string? Type)> pairs, CancellationToken cancellationToken)
     {
-        var unknown = ids.Where(id => !directory.IsKnown(id)).ToHashSet();
+        var unknown = pairs.Select(pair => pair.Subscription).Where(id => !directory.IsKnown(id)).ToHashSet();
         if (unknown.Count > 0)
         {
             unknown.ExceptWith(await directory.FindAsync(unknown, cancellationToken));
         }
 
-        return unknown;
+        var isUnknown = pairs.ToLookup(pair => unknown.Contains(pair.Subscription));
+        return [.. isUnknown[true], .. await screen.FindUnselectedAsync(isUnknown[false], cancellationToken)];
     }
 
     [LoggerMessage(LogLevel.Warning, "Failed to store rejected events; will retry: {Fault}")]

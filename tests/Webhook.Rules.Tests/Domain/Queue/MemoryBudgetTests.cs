@@ -82,6 +82,14 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
+    public void At_the_hard_limit_an_unselected_type_still_gets_its_final_receipt()
+    {
+        var empty = Active();
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, Limit);
+        Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(empty.Accept("a", SampleEvent.Create("other"))).Reason);
+    }
+
+    [Fact]
     public void At_the_hard_limit_every_new_event_gets_Overloaded()
     {
         var empty = Active();

@@ -33,7 +33,7 @@ public sealed class WindowBudgetTests
     }
 
     [Fact]
-    public void At_the_hard_limit_a_filtered_event_does_not_enlarge_a_window()
+    public void At_the_hard_limit_a_filtered_event_does_not_enlarge_a_window_and_an_unselected_type_needs_none()
     {
         var policy = TestSubscription.Standard with { EvaluateFilter = (_, _) => FilterOutcome.LeftOut };
         var subscription = TestSubscription.Active(policy: policy, memory: _memory);
@@ -43,6 +43,8 @@ public sealed class WindowBudgetTests
 
         Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(subscription.Accept("b")).Reason);
         Assert.Equal(1, subscription.Durable.Filtered);
+        var unselected = subscription.Accept("c", SampleEvent.Create("other"));
+        Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(unselected).Reason);
     }
 
     [Fact]

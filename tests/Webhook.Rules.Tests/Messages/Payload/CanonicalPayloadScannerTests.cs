@@ -22,7 +22,15 @@ public sealed class CanonicalPayloadScannerTests
         """{"ä":"ö"}""", """{"\u0061":1,"a":2}""",
         $"{{{string.Join(',', Enumerable.Range(0, 16).Select(i => $"\"{i}\":{i}"))}}}",
         $"{{{string.Join(',', Enumerable.Range(0, 17).Select(i => $"\"{i}\":{i}"))}}}",
-        "[]",
+        "[]", """{"a":{"b":[1,{"c":[]},"d"],"user":1}}""", """{"a":{"b":1,"b":2}}""", """{"a":[1,]}""", """{"a":[,1]}""",
+        """{"a":[1}""", """{"a":[1 ]}""", """{"user":1}""", """{"a":1,"USER":{}}""", """{"us\u0065r":1}""",
+        $"{{\"a\":{new string('[', 7)}{new string(']', 7)}}}", $"{{\"a\":{new string('[', 31)}{new string(']', 31)}}}",
+    ];
+
+    private static readonly string[] Types =
+    [
+        "\"course.completed\"", "\"lesson.completed\"", "\"\"", "\"1a\"", "\"a b\"", "\"ä\"", "\"\\u0061\"", "null", "1",
+        $"\"{new string('a', 64)}\"", $"\"{new string('a', 65)}\"",
     ];
 
     private static readonly string[] Numbers =
@@ -55,7 +63,8 @@ public sealed class CanonicalPayloadScannerTests
     ];
 
     /// <summary>Generates compact payloads whose fields are in order and mostly valid. Any field may be missing.</summary>
-    private static readonly Gen<string> Payload = Gen.Select(ObjectOf(PayloadField.Root), Gen.Int[0, 40])
+    private static readonly Gen<string> Payload = Gen
+        .Select(Gen.OneOf(ObjectOf(PayloadField.Root), ObjectOf(PayloadField.TypedRoot)), Gen.Int[0, 40])
         .Select((json, damage) => damage switch
         {
             0 => json + " ",
@@ -202,7 +211,8 @@ public sealed class CanonicalPayloadScannerTests
             return ObjectOf(inner).Select(json => $"\"{field.Name}\":{json},");
         }
 
-        var members = Array.ConvertAll(ValuesOf(field.Kind), value => $"\"{field.Name}\":{value},").Append("").ToArray();
+        var values = field.Name == "type" ? Types : ValuesOf(field.Kind);
+        var members = Array.ConvertAll(values, value => $"\"{field.Name}\":{value},").Append("").ToArray();
         return Gen.Int[0, members.Length * 8].Select(i => i < members.Length ? members[i] : members[0]);
     }
 

@@ -305,6 +305,21 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void A_list_of_event_types_has_its_own_stored_formats()
+    {
+        var settings = Settings with { EventTypes = "course.completed lesson.completed" };
+        object[] records =
+        [
+            new SubscriptionCreated(1, settings, At),
+            new SettingsChanged(settings, At, IsOtherEndpoint: true),
+            new SubscriptionRecreated(settings, At),
+            new SubscriptionSnapshot(Full() with { Settings = settings }, []),
+        ];
+        Assert.Equal(["sc7", "ss7", "sa5", "st9"], records.Select(JournalRecords.Table.ManifestOf));
+        Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record));
+    }
+
+    [Fact]
     public void A_filter_keeps_its_stored_format()
     {
         var settings = Settings with { Filter = "score_percent >= `80`" };

@@ -51,7 +51,7 @@ public sealed class RejectionStorageTests : IDisposable
     }
 
     [Fact]
-    public async Task The_writer_stores_or_counts_every_rejection_through_an_outage_and_writes_none_for_unknown_subscriptions()
+    public async Task The_writer_stores_or_counts_every_rejection_through_an_outage_but_none_that_concerns_no_subscription()
     {
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
         var table = TableIn(database);
@@ -59,7 +59,8 @@ public sealed class RejectionStorageTests : IDisposable
         using var directory = new SubscriptionDirectory(
             (_, _) => isDown ? throw new TimeoutException() : Task.FromResult<HashSet<string>>([$"subscription-{Id}"]));
         using var writer = new RejectionWriter(
-            table, directory, new AcceptingSubscriptions(), TimeProvider.System, NullLogger<RejectionWriter>.Instance)
+            table, directory, new OnlyLessons(), new AcceptingSubscriptions(), TimeProvider.System,
+            NullLogger<RejectionWriter>.Instance)
         {
             Buffer = new(maxBytes: 100_000)
         };
@@ -67,6 +68,7 @@ public sealed class RejectionStorageTests : IDisposable
         for (var i = 1; i <= 5_000; i++)
         {
             writer.Add(Id, Full(i));
+            writer.Add(Id, Invalid with { EventId = $"typed-{i}", Type = "unselected" });
         }
 
         Assert.False(await writer.FlushAsync(default));
@@ -194,4 +196,13 @@ public sealed class RejectionStorageTests : IDisposable
     private static RejectedEvent Retried(int number) => Full(number) with { Retryable = true };
 
     private static RejectedEvent Full(int number) => new($"event-{number}", RejectReason.OutboxFull, null, Retryable: false, Now.AddSeconds(number));
+
+    private sealed class OnlyLessons : IRejectionScreen
+    {
+        public Task<HashSet<(string Subscription, string? Type)>> FindUnselectedAsync(
+            IEnumerable<(string Subscription, string? Type)> pairs, CancellationToken cancellationToken) =>
+            Task.FromResult(pairs.Where(pair => pair.Type is not null).ToHashSet());
+
+        public void Passed(string subscriptionId, RejectedEvent rejected) => Assert.Null(rejected.Type);
+    }
 }

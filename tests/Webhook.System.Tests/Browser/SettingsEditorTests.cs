@@ -192,6 +192,26 @@ public sealed class SettingsEditorTests(DashboardCluster cluster, Chromium chrom
         Window.AssertQuiet();
     }
 
+    [Theory]
+    [InlineData("Condition", "merge(@, {user: {id: user.id}}).user.name == 'Sample Sampleson'", "user.id == '7'")]
+    [InlineData("Transformation", "merge(@, {user: {id: user.id}})", "{user: {id: user.id}}")]
+    public async Task The_preview_refuses_a_merge_that_saving_would_refuse(string label, string ambiguous, string corrected)
+    {
+        var isFilter = label == "Condition";
+        await OpenAsync($"edited-5-{label}", isFilter ? "Edit filter" : "Settings");
+        await (isFilter
+            ? Window.Labelled("Events that meet a condition").CheckAsync()
+            : Window.UnfoldAsync("Payload transformation"));
+
+        await Window.Labelled(label).FillAsync(ambiguous);
+        await Window.SaysAsync("merge() is ambiguous");
+
+        await Window.Labelled(label).FillAsync(corrected);
+        await Expect(Dialog).Not.ToContainTextAsync("is ambiguous");
+        await Window.LeaveDialogAsync("Save");
+        Window.AssertQuiet();
+    }
+
     private async Task OpenAsync(string id, string dialog)
     {
         await Customers.CreateAsync(id, Endpoint.UrlOf("ok"), events: 1);

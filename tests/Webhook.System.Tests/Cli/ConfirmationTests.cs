@@ -78,6 +78,35 @@ public sealed class ConfirmationTests : IDisposable
         Assert.False((await node.GetAsync("/v1/subscriptions/customer-1")).TryGetProperty("previous_secret_until", out _));
     }
 
+    [Theory]
+    [InlineData("set")]
+    [InlineData("import")]
+    public async Task A_callback_URL_needs_a_yes_only_if_it_changes_the_host_of_an_existing_subscription(string verb)
+    {
+        await using var node = await ApiNode.StartAsync();
+        Assert.Equal(0, (await RunAsync("", "https://example.com/hook")).Code);
+        Assert.Equal(0, (await RunAsync("", "https://EXAMPLE.com:8443/other")).Code);
+
+        var (code, screen) = await RunAsync("n\n", "https://example.org/hook");
+        Assert.Equal((1, "example.com"), (code, await ReadHostAsync()));
+        Assert.Matches("(?s)customer-1.*example.com.*example.org.*Aborted", screen);
+
+        Assert.Equal((0, "example.org"), ((await RunAsync("y\n", "https://example.org/hook")).Code, await ReadHostAsync()));
+        Assert.Equal((0, "example.net"), ((await RunAsync("", "https://example.net/", "--yes")).Code, await ReadHostAsync()));
+
+        async Task<(int Code, string Screen)> RunAsync(string typed, string url, params string[] options)
+        {
+            var file = Path.Combine(_folder.Path, "customers.csv");
+            await File.WriteAllTextAsync(file, $"id,callback_url\ncustomer-1,{url}");
+            string[] arguments = verb == "set" ? ["customer-1", "--callback-url", url] : [file];
+            return await OnTerminalAsync(
+                typed, ["subscription", verb, .. arguments, "--url", $"{node.Http.BaseAddress}", .. options]);
+        }
+
+        async Task<string> ReadHostAsync() =>
+            new Uri($"{(await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("callback_url")}").Host;
+    }
+
     [Fact]
     public async Task Yes_skips_the_prompt()
     {

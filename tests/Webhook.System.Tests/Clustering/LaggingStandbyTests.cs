@@ -87,6 +87,8 @@ public sealed class LaggingStandbyTests : IAsyncLifetime, IDisposable
         await _relay.UntilLoggedAsync("Resending");
         await Eventually.TrueAsync(async () => await ReadResultsAsync(_nodes) is ["0"], () => $"all agree:\n{Log}", Timeout);
         Assert.DoesNotMatch("is incomplete|journal has continued", Log);
+        var loss = Assert.Single((await CallAsync(HttpMethod.Get, "cluster/losses")).GetProperty("losses").EnumerateArray());
+        Assert.Equal("repaired", loss.GetProperty("result").GetString());
         Assert.Equal(settings, await ReadSettingsAsync());
         Assert.Equal(audit, await ReadAuditAsync());
         Assert.Equal(revocation, await ReadRevocationAsync(database));

@@ -23,6 +23,7 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("GET /v1/event-types", "reader support helpdesk operator"),
         ("GET /v1/audit", "reader support helpdesk operator"),
         ("GET /v1/cluster", "reader support helpdesk operator"),
+        ("GET /v1/cluster/losses", "reader support helpdesk operator"),
         ("GET /v1/outboxes", "reader support helpdesk operator"),
         ("GET /v1/subscriptions", "reader support helpdesk operator"),
         ("GET /v1/subscriptions/{id}", "reader support helpdesk operator"),

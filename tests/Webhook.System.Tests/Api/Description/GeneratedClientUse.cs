@@ -78,6 +78,7 @@ public static class GeneratedClientUse
         await client.PutSubscriptionAsync(Id, null, null, new PutBody { Contact_email = "ann@example.com" });
         Assert.Equal("verified", (await client.VerifyContactAsync(Id, new VerifyContactBody { Email = "ann@example.com" })).Status);
         Assert.True(Assert.Single((await client.GetClusterAsync(null)).Members).Leader);
+        Assert.Empty((await client.ListDatabaseLossesAsync()).Losses);
         var epoch = (await client.GetCheckpointAsync(Id)).Epoch;
         Assert.Equal(epoch, (await client.PutCheckpointAsync(Id, new Checkpoint { Time = DateTimeOffset.UtcNow, Epoch = epoch })).Checkpoint.Epoch);
         Assert.Equal("current", Assert.Single((await client.ListOutboxesAsync()).Outboxes).Status);

@@ -51,7 +51,7 @@ internal static class LossRules
     }
 
     /// <summary>Widens a period to those that overlap it. Each node dates a loss by its own heartbeats.</summary>
-    public static (DateTimeOffset Since, DateTimeOffset Until) Align(LossResult loss, IEnumerable<LossResult> others)
+    private static (DateTimeOffset Since, DateTimeOffset Until) Align(LossResult loss, IEnumerable<LossResult> others)
     {
         List<LossResult> same = [loss, .. others.Where(other => other.Since <= loss.Until && loss.Since <= other.Until)];
         return (same.Min(other => other.Since), same.Max(other => other.Until));

@@ -65,7 +65,7 @@ internal static class Alerts
 
     private static IEnumerable<Alert> ForLosses(IReadOnlyList<NodeReport> reports)
     {
-        var losses = reports.SelectMany(report => report.Losses ?? []).ToList();
+        var losses = LossRules.Combine(reports);
         // compat: 0.20
         if (losses.Count == 0 && reports.Min(report => report.RecordsLostSince) is { } since)
         {
@@ -75,15 +75,12 @@ internal static class Alerts
                     + LossRules.Explain(new LossResult(since, since) { IsFinal = true }));
         }
 
-        foreach (var same in losses.GroupBy(loss => LossRules.Align(loss, losses)))
+        foreach (var loss in losses)
         {
-            var worst = same.MaxBy(loss => (loss.Missing, loss.IsFinal))!;
-            var isRepaired = worst.Missing == Missing.Nothing;
-            var result = isRepaired ? "repaired" : "incomplete";
             yield return new Alert(
-                $"lost records {same.Key.Since:O} {same.Key.Until:O}", isRepaired ? Severity.Warning : Severity.Error,
-                $"The database's loss from {FormatSecond(same.Key.Since)} to {FormatSecond(same.Key.Until)} is {result}. "
-                    + LossRules.Explain(worst));
+                $"lost records {loss.Since:O} {loss.Until:O}", loss.Missing == Missing.Nothing ? Severity.Warning : Severity.Error,
+                $"The database's loss from {FormatSecond(loss.Since)} to {FormatSecond(loss.Until)} is {loss.Result}. "
+                    + LossRules.Explain(loss));
         }
 
         static string FormatSecond(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC";

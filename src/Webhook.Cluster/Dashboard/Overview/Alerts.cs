@@ -78,7 +78,8 @@ internal static class Alerts
         foreach (var loss in losses)
         {
             yield return new Alert(
-                $"lost records {loss.Since:O} {loss.Until:O}", loss.Missing == Missing.Nothing ? Severity.Warning : Severity.Error,
+                $"lost records {loss.Since:O} {loss.Until:O}",
+                loss.Missing == Missing.Nothing ? Severity.Warning : Severity.Error,
                 $"The database's loss from {FormatSecond(loss.Since)} to {FormatSecond(loss.Until)} is {loss.Result}. "
                     + LossRules.Explain(loss));
         }

@@ -5,6 +5,7 @@ using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Operations;
 
@@ -12,7 +13,7 @@ namespace Webhook.Cluster.Operations;
 internal sealed class EventOperations(
     OperationRunner runner, SubscriptionClient client, EventSearch search, RefusedEvents refused, StatementReader statements,
     Replayer replayer, RejectionSearch rejections, RecentEvents recent, EventCounter counter,
-    TransformationScheduler transformations, AuditTable audit, TimeProvider clock)
+    TransformationScheduler transformations, DeliveryPolicy policy, AuditTable audit, TimeProvider clock)
 {
     public Task<Result<EventList>> ListAsync(
         Caller caller, OperationTarget target, EventFilter filter, long? after, int limit, CancellationToken cancellation) =>
@@ -54,14 +55,22 @@ internal sealed class EventOperations(
         Caller caller, OperationTarget target, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellation) =>
         ViewAsync(caller, target, () => statements.OpenAsync(target.Id, since, until, cancellation));
 
-    /// <summary>Applies a transformation to a stored event, or to the sample if <paramref name="eventId"/> is null.</summary>
+    /// <summary>
+    /// Applies a transformation to a stored event, or to a sample if <paramref name="eventId"/> is null. A
+    /// <paramref name="type"/> counts as selected, so that its branch can be tried before the list is saved.
+    /// </summary>
     public Task<Result<Preview>> PreviewAsync(
-        Caller caller, string id, string? expression, string? eventId, CancellationToken cancellation) =>
+        Caller caller, string id, string? expression, string? eventId, CancellationToken cancellation, string? type = null) =>
         runner.RunAsync<Preview>(caller, Operation.Preview, id, async () =>
         {
             if (SettingsRules.CheckTransformation(expression) is { } tooLong)
             {
                 return tooLong;
+            }
+
+            if (type is not null && EventTypeList.CheckNames([type]) is { } invalid)
+            {
+                return new CommandRejected(CommandError.Invalid, EventType.Field, invalid);
             }
 
             var stored = await client.AskAsync(new GetSubscription(id), cancellation);
@@ -70,15 +79,22 @@ internal sealed class EventOperations(
                 return stored.Rejection;
             }
 
+            var view = stored.Value;
+            var list = EventTypeList.Join(view.EventTypes);
+            if (type is not null && !EventTypeList.Selects(list, type))
+            {
+                view = view with { EventTypes = [.. view.EventTypes ?? [EventType.Lesson], type] };
+            }
+
             var payload = eventId is null
-                ? SampleLesson.Payload.ToArray()
+                ? EventTypeRules.SampleOf(policy, type ?? EventTypeRules.DefaultType(list), hasList: false).ToArray()
                 : await search.GetPayloadAsync(id, eventId, cancellation);
             if (payload.IsRejected)
             {
                 return payload.Rejection;
             }
 
-            return await transformations.PreviewAsync(stored.Value, expression, payload.Value, eventId, cancellation);
+            return await transformations.PreviewAsync(view, expression, payload.Value, eventId, cancellation);
         });
 
     public Task<Result<Replayed>> ReplayAsync(

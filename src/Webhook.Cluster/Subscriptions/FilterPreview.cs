@@ -1,5 +1,6 @@
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Delivery.Transformations;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions;
 
@@ -17,15 +18,16 @@ internal sealed record FilterPreview(
     /// <remarks>Together, the events may cost as much as a transformation, so each takes a turn of its own.</remarks>
     public static async Task<FilterPreview> ApplyAsync(
         TransformationScheduler scheduler, string id, string expression, IReadOnlyList<RecentEvent> events,
-        CancellationToken cancellation)
+        bool hasList, CancellationToken cancellation)
     {
         var results = new List<(RecentEvent Event, FilterResult Result)>();
         foreach (var e in events)
         {
+            var payload = EventTypeRules.Label(e.Payload, hasList);
             var result = expression.Length == 0
                 ? new FilterResult(true)
                 : await scheduler.RunAsync(
-                    id, EvaluationKind.Interactive, _ => PayloadFilter.Evaluate(expression, e.Payload, e.EventId, id),
+                    id, EvaluationKind.Interactive, _ => PayloadFilter.Evaluate(expression, payload, e.EventId, id),
                     cancellation);
             results.Add((e, result));
         }

@@ -13,16 +13,19 @@ internal static class TransformationPreview
         this TransformationScheduler scheduler, SubscriptionView stored, string? expression, ReadOnlyMemory<byte> payload,
         string? eventId, CancellationToken cancellation)
     {
-        var preview = await RunAsync(budget => Apply(budget, stored.Id, expression, payload, eventId));
+        var eventTypes = EventTypeList.Join(stored.EventTypes);
+        var labelled = EventTypeRules.Label(payload, hasList: eventTypes is not null);
+        var preview = await RunAsync(budget => Apply(budget, stored.Id, expression, labelled, eventId, eventTypes));
         var change = SettingsRules.Trim(SettingsChange.None with { Transformation = expression });
-        if (preview.Error is not null || change.Transformation.Value == stored.Transformation)
+        if (change.Transformation.Value == stored.Transformation)
         {
             return preview;
         }
 
-        // Without an event, the preview itself was the check on the sample.
-        var rejection = eventId is null ? null : await RunAsync(budget => ExpressionChecks.Check(budget, change));
-        rejection ??= await RunAsync(budget => ExpressionChecks.CheckNew(budget, change, stored));
+        // An expression that does not fit the event types often fails too, and that error would not say how to write it.
+        var rejection = await RunAsync(budget => preview.Error is null
+            ? ExpressionChecks.CheckAll(budget, stored.Id, change, stored)
+            : ExpressionRules.Check(FieldUseAnalysis.Analyze, stored.Id, ExpressionSettings.From(stored), change));
         return rejection is null ? preview : new Preview(null, rejection.Detail, null);
 
         Task<T> RunAsync<T>(Func<long, T> evaluate) =>
@@ -33,7 +36,8 @@ internal static class TransformationPreview
     /// Applies <paramref name="expression"/> to <paramref name="payload"/>; a blank expression returns the payload unchanged.
     /// <paramref name="id"/> is the subscription id, and <paramref name="eventId"/> is null for the sample.
     /// </summary>
-    public static Preview Apply(long budget, string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
+    public static Preview Apply(
+        long budget, string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId, string? eventTypes = null)
     {
         if (string.IsNullOrWhiteSpace(expression))
         {
@@ -47,7 +51,8 @@ internal static class TransformationPreview
             return new Preview(ParseJson(transformed.Body), null, null);
         }
 
-        return new Preview(null, $"{error} {ExpressionAdvice.For(expression, isFilter: false)}".TrimEnd(), transformed.Position);
+        var advice = ExpressionAdvice.For(expression, isFilter: false, eventTypes);
+        return new Preview(null, $"{error} {advice}".TrimEnd(), transformed.Position);
     }
 
     public static JsonElement ParseJson(ReadOnlyMemory<byte> json) =>

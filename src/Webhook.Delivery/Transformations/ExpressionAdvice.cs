@@ -86,7 +86,7 @@ internal static partial class ExpressionAdvice
     public static bool IsPlainName(string name) => PlainName.IsMatch(name);
 
     /// <summary>Returns advice on the syntax, or else on the fields and types; null if there is none.</summary>
-    public static string? For(string expression, bool isFilter)
+    public static string? For(string expression, bool isFilter, string? eventTypes = null)
     {
         if (string.IsNullOrWhiteSpace(expression) || expression.Length > SettingsRules.MaxTransformationLength)
         {
@@ -103,7 +103,7 @@ internal static partial class ExpressionAdvice
             // A custom field such as cost-center is valid, as a subtraction.
             return Hyphen.IsIn(expression, out var quoted)
                 ? $"{Hyphen.Advice} Try: {quoted}"
-                : ExpressionLinter.Check(expression, isFilter);
+                : ExpressionLinter.Check(expression, isFilter, eventTypes);
         }
 
         var advice = new List<string>();
@@ -118,7 +118,7 @@ internal static partial class ExpressionAdvice
         if (IsValid(expression))
         {
             // Never suggest an expression that would get a warning.
-            advice.Add(ExpressionLinter.Check(expression, isFilter) ?? $"Try: {expression}");
+            advice.Add(ExpressionLinter.Check(expression, isFilter, eventTypes) ?? $"Try: {expression}");
         }
 
         return advice.Count > 0 ? string.Join(' ', advice.Distinct(StringComparer.Ordinal)) : null;

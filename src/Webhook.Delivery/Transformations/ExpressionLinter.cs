@@ -1,6 +1,7 @@
 using DevLab.JmesPath.Expressions;
 using Newtonsoft.Json.Linq;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Delivery.Transformations;
 
@@ -8,7 +9,7 @@ namespace Webhook.Delivery.Transformations;
 /// Finds the parts of a valid expression that cannot mean what they say, given the payload's schema. Custom fields and the
 /// results of projections can be anything, so they never cause a warning.
 /// </summary>
-internal sealed class ExpressionLinter(string text)
+internal sealed class ExpressionLinter(string text, string? eventTypes)
 {
     private const int MaxWarnings = 3;
 
@@ -20,6 +21,7 @@ internal sealed class ExpressionLinter(string text)
     private const int MaxSteps = 4_000;
 
     private readonly List<string> _warnings = [];
+    private readonly Shape _event = Shape.EventFor(eventTypes);
     private long _steps;
 
     /// <summary>Where a value stands, which decides what an unknown name or a constant probably means.</summary>
@@ -32,10 +34,10 @@ internal sealed class ExpressionLinter(string text)
 
     /// <summary>Returns the first warnings, each with its correction; null if there are none.</summary>
     /// <exception cref="TransformationException">The expression is invalid.</exception>
-    public static string? Check(string expression, bool isFilter)
+    public static string? Check(string expression, bool isFilter, string? eventTypes)
     {
-        var linter = new ExpressionLinter(expression);
-        linter.Visit(TransformationExpression.Parse(expression).Root, Shape.Event, isFilter ? Role.Condition : Role.Value);
+        var linter = new ExpressionLinter(expression, eventTypes);
+        linter.Visit(TransformationExpression.Parse(expression).Root, linter._event, isFilter ? Role.Condition : Role.Value);
         var warnings = linter._warnings.Distinct(StringComparer.Ordinal).Take(MaxWarnings).ToList();
         if (linter._steps > MaxSteps)
         {
@@ -138,7 +140,7 @@ internal sealed class ExpressionLinter(string text)
         if (node.Inner is not JmesPathHashWildcardProjection
             && current.Kind is ValueKind.Object or ValueKind.Number or ValueKind.Boolean)
         {
-            Warn(current == Shape.Event
+            Warn(current == _event
                 ? "An expression gets one event, not a list. Write it without [ ], as in score_percent >= `80`."
                 : $"{current.Name} is {current.KindName}, not a list, so [ ] selects nothing from it.");
         }
@@ -158,6 +160,7 @@ internal sealed class ExpressionLinter(string text)
             && TrySpend(subject.Items.Count))
         {
             Warn(ComparisonCheck.Search(function, subject, part));
+            Warn(subject.Items.Select(item => CheckTypeName(part, item)).FirstOrDefault(warning => warning is not null));
         }
 
         var name = $"{function}({string.Join(", ", arguments.Select(ShortName))})";
@@ -192,10 +195,22 @@ internal sealed class ExpressionLinter(string text)
         var left = Visit(node.Operands[0], current, isReversed ? Role.MaybeText : Role.Value);
         var takesText = left.Constant is null && (left.Kind != ValueKind.Number || node.Operands[1].Inner is JmesPathIdentifier);
         var right = Visit(node.Operands[1], current, takesText ? Role.MaybeText : Role.Value);
-        Warn(ComparisonCheck.Compare(left, comparator, right));
+        Warn(ComparisonCheck.Compare(left, comparator, right) ?? CheckTypeName(left, right) ?? CheckTypeName(right, left));
         return left.IsPath && right is { Constant: not null, Kind: ValueKind.Number or ValueKind.Text }
             ? Shape.Condition with { Tests = [new FieldTest(left.Name, comparator, right.Name)] }
             : Shape.Condition;
+    }
+
+    /// <summary>A misspelled name sends its events down the other branch.</summary>
+    private string? CheckTypeName(Shape field, Shape value)
+    {
+        if (field is not { IsPath: true, Name: EventType.Field } || value.ConstantText is not { } name
+            || name == EventType.Lesson || EventTypeList.Selects(eventTypes, name))
+        {
+            return null;
+        }
+
+        return $"{ShortName(value)} is not among the selected event types, so type never has that value.";
     }
 
     private Shape VisitJunction(MeteredExpression node, Shape current, Role role)
@@ -280,7 +295,7 @@ internal sealed class ExpressionLinter(string text)
         }
 
         var missing = $"There is no field {(parent.IsPath ? $"{parent.Name}." : "")}{name}.";
-        var candidates = parent.Descendants.Concat(Shape.Event.Descendants).TakeWhile(_ => TrySpend(1));
+        var candidates = parent.Descendants.Concat(_event.Descendants).TakeWhile(_ => TrySpend(1));
         var path = FieldSuggestion.Find(candidates, name);
         var suggestion = path is null ? "" : $" Did you mean {path}?";
         if (role == Role.MaybeText)

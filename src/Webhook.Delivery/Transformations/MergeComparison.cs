@@ -50,16 +50,20 @@ internal static class MergeComparison
     private static IEnumerable<string> NulledKeysIn(MeteredExpression node) =>
         node.Keys.Where((_, i) => IsNull(node.Operands[i])).Concat(node.Operands.SelectMany(NulledKeysIn));
 
-    private static bool IsNull(MeteredExpression node) =>
+    public static bool IsNull(MeteredExpression node) =>
         node.Inner is JmesPathIdentifier { Name: "null" } or JmesPathLiteral { Value.Type: JTokenType.Null };
 
-    /// <summary>The sample cannot know the custom fields that an expression tries to blank.</summary>
+    /// <summary>The sample cannot know the custom fields or the data that an expression tries to blank.</summary>
     private static byte[] WithCustomFields(ReadOnlyMemory<byte> sample, IEnumerable<string> names)
     {
         var payload = JsonNode.Parse(sample.Span)!;
         foreach (var name in names)
         {
             payload["user"]!["custom_fields"]![name] = "value";
+            if (payload["data"] is JsonObject data)
+            {
+                data[name] = "value";
+            }
         }
 
         return JsonSerializer.SerializeToUtf8Bytes(payload);

@@ -1,4 +1,5 @@
 using Newtonsoft.Json.Linq;
+using Webhook.Domain;
 using Webhook.Messages;
 
 namespace Webhook.Delivery.Transformations;
@@ -24,6 +25,16 @@ internal sealed record Shape(ValueKind Kind, string Name)
     public static readonly Shape Condition = new(ValueKind.Boolean, "a condition");
 
     public static readonly Shape Event = new(ValueKind.Object, "the event") { Fields = FromFields(PayloadField.Root, "") };
+
+    private static readonly Shape LabelledLesson = Event with
+    {
+        Fields = FromFields([PayloadField.TypedRoot[0], .. PayloadField.Root], ""),
+    };
+
+    private static readonly Shape AnyEvent = Event with
+    {
+        Fields = FromFields([.. PayloadField.TypedRoot.UnionBy(PayloadField.Root, field => field.Name)], ""),
+    };
 
     /// <summary>Whether <see cref="Name"/> is a path in the payload.</summary>
     public bool IsPath { get; init; }
@@ -64,6 +75,17 @@ internal sealed record Shape(ValueKind Kind, string Name)
 
     /// <summary>This object's fields, and theirs.</summary>
     public IEnumerable<Shape> Descendants => Fields?.Values.SelectMany(child => child.Descendants.Prepend(child)) ?? [];
+
+    /// <summary>The events of a subscription with this list of event types, which can be null.</summary>
+    public static Shape EventFor(string? eventTypes)
+    {
+        if (eventTypes is null)
+        {
+            return Event;
+        }
+
+        return EventTypeList.SelectsOthers(eventTypes) ? AnyEvent : LabelledLesson;
+    }
 
     public static Shape FromConstant(JToken value)
     {

@@ -70,6 +70,12 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     /// <summary>The <see cref="Code"/> of an expression whose parentheses are nested too deeply.</summary>
     internal const string DeepNesting = "deep-nesting";
 
+    /// <summary>The <see cref="Code"/> of an expression that reads <c>type</c> in a subscription without a list.</summary>
+    internal const string TypeWithoutList = "type-without-list";
+
+    /// <summary>The <see cref="Code"/> of any other expression that does not fit the list of event types.</summary>
+    internal const string EventTypeMismatch = "event-type-mismatch";
+
     /// <summary>
     /// The <see cref="Field"/> of a rejection that concerns an event instead of its subscription. An actor sends such a
     /// <see cref="CommandError.NotFound"/> only after a commit: see <see cref="CommandReply.ConfirmsStoredState"/>.

@@ -39,4 +39,8 @@ internal static class EventTypeRules
     /// <summary>The catalog's example of a type, or else a built-in sample. Null for a lesson.</summary>
     public static byte[]? ExampleOf(DeliveryPolicy policy, string? type) =>
         type is null or EventType.Lesson ? null : policy.FindExample(type) ?? SampleEvent.Create(type);
+
+    /// <summary>The example of any type, as expressions see it. <paramref name="type"/> can be null for a lesson.</summary>
+    public static ReadOnlyMemory<byte> SampleOf(DeliveryPolicy policy, string? type, bool hasList) =>
+        Label(ExampleOf(policy, type) is { } example ? example : SampleLesson.Payload, hasList);
 }

@@ -53,6 +53,7 @@ public sealed class LegacyExpressionTests(SharedNode shared) : IClassFixture<Sha
     [Theory]
     [InlineData(Ambiguous, 0, "merge()")]
     [InlineData("@", 2_000, "Parentheses")]
+    [InlineData("[type]", 0, "reads type")]
     public async Task An_exported_expression_is_imported_and_can_be_saved_again_but_not_changed(
         string inner, int depth, string error)
     {

@@ -26,8 +26,9 @@ internal static class ProblemSchema
             Add(
                 "code",
                 "`syntax-error` if a filter or transformation cannot be parsed, `deep-merge` if its `merge()` is ambiguous, and "
-                    + "`deep-nesting` if its parentheses are nested too deeply. A dry run returns `new-host` if a new host would "
-                    + "get stored credentials. More codes may be added.");
+                    + "`deep-nesting` if its parentheses are nested too deeply. `type-without-list` if it reads `type` although "
+                    + "there is no list of event types, and `event-type-mismatch` if it does not fit the list. A dry run returns "
+                    + "`new-host` if a new host would get stored credentials. More codes may be added.");
             Add("header", "The name of the custom header that is invalid, if the field is `headers`.");
             Add("trace_id", "Identifies the request's trace.");
             schema.Properties["rejection"] = new OpenApiSchema

@@ -10,6 +10,7 @@ namespace Webhook.Cluster.Api.Subscriptions;
 /// <summary><c>/v1/subscriptions/{id}/…</c>: rotates the signing secret, and tries out settings and transformations.</summary>
 internal static class SettingsEndpoints
 {
+    private const string TypeField = "type";
     private const string TransformationField = "transformation";
     private const string EventField = "event";
 
@@ -82,10 +83,15 @@ internal static class SettingsEndpoints
 
     private static async Task<IResult> PreviewAsync(string id, HttpContext context, Caller caller, EventOperations events)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, TransformationField, EventField);
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, TransformationField, EventField, TypeField);
         if (problem is not null)
         {
             return problem;
+        }
+
+        if (!TryRead(body, TypeField, out var type))
+        {
+            return Problem.Invalid(TypeField, "Expected the name of an event type as a string.");
         }
 
         return !TryRead(body, TransformationField, out var expression)
@@ -93,7 +99,8 @@ internal static class SettingsEndpoints
             : !TryRead(body, EventField, out var eventId)
                 ? Problem.Invalid(EventField, "Expected an event id as a string. Omit it to use the sample payload.")
             : ApiResults.From(await events.PreviewAsync(
-                caller, id, expression, string.IsNullOrEmpty(eventId) ? null : eventId, context.RequestAborted));
+                caller, id, expression, string.IsNullOrEmpty(eventId) ? null : eventId, context.RequestAborted,
+                string.IsNullOrEmpty(type) ? null : type));
     }
 
     private static bool TryRead(JsonElement body, string field, out string? text)
@@ -107,5 +114,6 @@ internal static class SettingsEndpoints
     /// <summary>A payload transformation to preview.</summary>
     /// <param name="Transformation">A JMESPath expression. If omitted, the payload is shown unchanged.</param>
     /// <param name="Event">The id of a queued, parked or recently delivered event. Defaults to the sample payload.</param>
-    private sealed record PreviewBody(string? Transformation = null, string? Event = null);
+    /// <param name="Type">The event type whose example is the sample. The preview treats that type as selected.</param>
+    private sealed record PreviewBody(string? Transformation = null, string? Event = null, string? Type = null);
 }

@@ -141,6 +141,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         "headers" => "Custom headers",
         "transformation" => "Transformation",
         "filter" => "Filter",
+        "event_types" => "Event types",
         "contact_email" => "Contact email",
         "max_in_flight" => "Max concurrent requests",
         _ => field,

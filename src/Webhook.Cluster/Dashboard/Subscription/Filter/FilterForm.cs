@@ -21,6 +21,9 @@ internal sealed partial class FilterForm
 
     public FilterKind Kind { get; set; }
 
+    /// <summary>With a list of event types, the choices about lessons let other types pass.</summary>
+    public bool HasList { get; set; }
+
     public string Score { get; set; } = "80";
 
     /// <summary>Lesson ids, separated by commas, semicolons, tabs or line breaks, and quoted as in CSV if necessary.</summary>
@@ -45,10 +48,10 @@ internal sealed partial class FilterForm
     /// <summary>Empty for no filter.</summary>
     public string Expression => Problem is not null ? "" : Kind switch
     {
-        FilterKind.Passed => PassedExpression,
-        FilterKind.MinimumScore => string.Create(CultureInfo.InvariantCulture, $"score_percent >= `{ParseScore()}`"),
+        FilterKind.Passed => Guard + PassedExpression,
+        FilterKind.MinimumScore => string.Create(CultureInfo.InvariantCulture, $"{Guard}score_percent >= `{ParseScore()}`"),
         // The default encoder escapes backticks, which would end the literal.
-        FilterKind.Lessons => $"contains(`{JsonSerializer.Serialize(LessonIds)}`, lesson.id)",
+        FilterKind.Lessons => $"{Guard}contains(`{JsonSerializer.Serialize(LessonIds)}`, lesson.id)",
         FilterKind.Expression => InvisibleCharacters.Trim(Custom),
         _ => "",
     };
@@ -59,8 +62,10 @@ internal sealed partial class FilterForm
         FilterKind.MinimumScore => $"Score of at least {Score}%, or no score",
         FilterKind.Lessons => $"{(LessonIds.Count == 1 ? "Lesson" : "Lessons")} {FormatList(LessonIds)}",
         FilterKind.Expression => Custom,
-        _ => "None (all lessons)",
+        _ => HasList ? "None" : "None (all lessons)",
     };
+
+    private string Guard => HasList ? ExpressionRules.LessonGuard : "";
 
     [GeneratedRegex("^score_percent >= `(.+)`$")]
     private static partial Regex ScorePattern { get; }
@@ -81,19 +86,26 @@ internal sealed partial class FilterForm
             ? $"\"{id.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
             : id;
 
-    /// <summary>Selects the choice that produces exactly this expression, so that saving again never changes a filter.</summary>
-    public static FilterForm Parse(string? expression)
+    /// <summary>
+    /// Selects the choice that produces exactly this expression, so that saving again never changes what a filter does. With a
+    /// list, the expression may lack the test of the type, which it can only do while lessons are the only type.
+    /// </summary>
+    public static FilterForm Parse(string? expression, bool hasList = false)
     {
         expression ??= "";
+        var isGuarded = hasList && expression.StartsWith(ExpressionRules.LessonGuard, StringComparison.Ordinal);
+        var condition = isGuarded ? expression[ExpressionRules.LessonGuard.Length..] : expression;
         FilterForm[] choices =
         [
             new(),
             new() { Kind = FilterKind.Passed },
-            new() { Kind = FilterKind.MinimumScore, Score = ScorePattern.Match(expression).Groups[1].Value },
-            new() { Kind = FilterKind.Lessons, Lessons = ReadLessons(expression) },
+            new() { Kind = FilterKind.MinimumScore, Score = ScorePattern.Match(condition).Groups[1].Value },
+            new() { Kind = FilterKind.Lessons, Lessons = ReadLessons(condition) },
         ];
-        return Array.Find(choices, form => form.Expression == expression)
+        var form = Array.Find(choices, choice => choice.Expression == condition)
             ?? new FilterForm { Kind = FilterKind.Expression, Custom = expression };
+        form.HasList = hasList;
+        return form;
     }
 
     /// <summary>Switches to another choice. A custom expression starts from the previous choice.</summary>

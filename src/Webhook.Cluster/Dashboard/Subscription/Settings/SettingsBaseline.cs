@@ -77,7 +77,14 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
                 Shown = view.TrustedCa is null ? null : string.Join("; ", view.TrustedCa.Select(ca => ca.Subject)),
             },
             Text("Transformation", view.Transformation, change.Transformation),
-            Text("Filter", view.Filter, change.Filter) with { Shown = FilterForm.Parse(view.Filter).Summary },
+            Text("Filter", view.Filter, change.Filter) with
+            {
+                Shown = FilterForm.Parse(view.Filter, view.EventTypes is not null).Summary,
+            },
+            Text("Event types", EventTypeList.Join(view.EventTypes), change.EventTypes) with
+            {
+                Shown = view.EventTypes is null ? null : string.Join(", ", view.EventTypes),
+            },
             Text("Contact email", view.ContactEmail, change.ContactEmail),
             new(
                 "Max concurrent requests", $"{view.MaxInFlight}",

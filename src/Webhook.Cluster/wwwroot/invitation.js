@@ -17,6 +17,16 @@ const clearErrors = () => {
   for (const input of form.querySelectorAll('[aria-invalid]')) input.removeAttribute('aria-invalid');
 };
 
+const showError = (field, text) => {
+  const input = form.elements[field];
+  const error = byId(input ? `${input.id}-error` : 'error');
+  show(error.id, text);
+  // A field's error is spoken when the focus moves there.
+  if (!input || input === document.activeElement) announce(error);
+  input?.setAttribute('aria-invalid', 'true');
+  input?.focus();
+};
+
 // Returns the response's JSON. Shows the error and returns null if the request fails.
 const post = async (step, fields = {}) => {
   const body = new URLSearchParams({
@@ -28,13 +38,7 @@ const post = async (step, fields = {}) => {
     const response = await fetch(`${form.action}/${step}`, { method: 'POST', body });
     const json = await response.json();
     if (response.ok) return json;
-    const input = form.elements[json.field];
-    const error = byId(input ? `${input.id}-error` : 'error');
-    show(error.id, json.detail ?? 'Something went wrong. Try again.');
-    // A field's error is spoken when the focus moves there.
-    if (!input || input === document.activeElement) announce(error);
-    input?.setAttribute('aria-invalid', 'true');
-    input?.focus();
+    showError(json.field, json.detail ?? 'Something went wrong. Try again.');
     // A secret and a link stay on the page, which may have the only copy.
     if (response.status === 410) {
       form.hidden = true;
@@ -44,6 +48,32 @@ const post = async (step, fields = {}) => {
     report('error', 'The request failed. Check your connection and try again.');
   }
   return null;
+};
+
+// The form has no such checkbox if the platform sends only lessons.
+const lessonBox = form.querySelector('[data-lesson-type]');
+lessonBox?.addEventListener('change', () => {
+  byId('no-lessons').hidden = lessonBox.checked;
+  byId('without_lessons').checked = false;
+  show('without_lessons-error', null);
+});
+let hasOtherTypes = false;
+
+// Returns the field to post. Shows the error and returns null if the choice is incomplete.
+const readEventTypes = () => {
+  if (!lessonBox) return {};
+  const types = [...byId('event_types').querySelectorAll(':checked')].map(box => box.value);
+  if (types.length === 0) {
+    showError('event_types', 'Select at least one event type.');
+    return null;
+  }
+  if (!lessonBox.checked && !byId('without_lessons').checked) {
+    byId('no-lessons').hidden = false;
+    showError('without_lessons', `Confirm this, or select ${lessonBox.value}.`);
+    return null;
+  }
+  hasOtherTypes = types.some(type => type !== lessonBox.value);
+  return { event_types: types.join(' ') };
 };
 
 const portalOf = step => `subscriptions/${step.subscription}`;
@@ -59,8 +89,11 @@ const test = async () => {
   report('outcome', outcome?.text);
   if (!outcome) return;
   byId('outcome').className = `result tone-${outcome.tone}`;
+  const success = hasOtherTypes
+    ? 'Events will be delivered as they happen. In the portal, you can follow deliveries and send a test of each type.'
+    : 'Results will be delivered as learners complete lessons. In the portal, you can follow deliveries and check your endpoint.';
   report('next', outcome.tone === 'good'
-    ? 'Results will be delivered as learners complete lessons. In the portal, you can follow deliveries and check your endpoint.'
+    ? success
     : 'Your settings are saved. Check that your endpoint has the signing secret. To correct the URL or the Authorization header, open the portal and choose Settings.');
 };
 
@@ -93,7 +126,9 @@ form.addEventListener('submit', async event => {
   event.preventDefault();
   clearErrors();
   const button = form.querySelector('button');
-  const fields = Object.fromEntries(new FormData(form));
+  const eventTypes = readEventTypes();
+  if (!eventTypes) return;
+  const fields = { ...Object.fromEntries(new FormData(form)), ...eventTypes };
   button.disabled = true;
   // Opening renews the cookie with which this browser can get its result again if the response is lost.
   const opened = await post('open');

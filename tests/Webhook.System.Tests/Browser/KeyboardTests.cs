@@ -151,6 +151,15 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
         await CheckAsync(Confirmation, "More", item: "Cancel subscription …");
         await CheckAsync(Confirmation, "Replay parked");
         await CheckAsync(Confirmation, "Discard all parked");
+
+        var list = JsonContent.Create(new { event_types = (string[])["course.completed", "lesson.completed"] });
+        (await Cluster.Nodes[0].Api.PutAsync($"/v1/subscriptions/{id}", list)).EnsureSuccessStatusCode();
+        await CheckAsync("EventTypesDialog", "Edit event types", asks: true, prepare: async () =>
+        {
+            await Window.By(AriaRole.Checkbox, "lesson.completed").PressAsync("Space");
+            await Window.SaysAsync("What changes");
+            await CheckAsync(Confirmation, "Save");
+        });
     }
 
     /// <summary>Opens a dialog by a button or its menu, goes round it, and leaves it with Escape.</summary>

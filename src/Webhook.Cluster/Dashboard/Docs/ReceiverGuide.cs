@@ -12,6 +12,9 @@ namespace Webhook.Cluster.Dashboard.Docs;
 /// <summary>The manual's pages for customers, rendered as one HTML page, with the entries of its table of contents.</summary>
 internal sealed partial record ReceiverGuide(string Html, IReadOnlyList<(string Id, string Title, bool IsNested)> Sections)
 {
+    /// <summary>The section that only a platform with a catalog shows. No other section links to it.</summary>
+    public const string EventTypesId = "choose-event-types";
+
     /// <summary>Starts the last part of a page, which needs the CLI or an API key and is not shown to customers.</summary>
     private const string OperatorHeading = "\n## For operators";
 
@@ -81,6 +84,14 @@ internal sealed partial record ReceiverGuide(string Html, IReadOnlyList<(string 
         }
 
         return new ReceiverGuide(html.ToString(), sections);
+    }
+
+    /// <summary>Splits <see cref="Html"/> around the section about event types.</summary>
+    public (string Before, string Section, string After) SplitAtEventTypes()
+    {
+        var start = Html.IndexOf($"<h2 id=\"{EventTypesId}\"", StringComparison.Ordinal);
+        var end = Html.IndexOf("<h2 ", start + 1, StringComparison.Ordinal);
+        return (Html[..start], Html[start..end], Html[end..]);
     }
 
     /// <summary>The Markdown of a page, without its part for operators.</summary>

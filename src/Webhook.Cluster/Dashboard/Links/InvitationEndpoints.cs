@@ -12,6 +12,7 @@ using Webhook.Cluster.Subscriptions;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Dashboard.Links;
@@ -79,7 +80,8 @@ internal static class InvitationEndpoints
     /// <summary>Creates the subscription with a signing secret, and returns that secret with a portal link.</summary>
     private static async Task<IResult> AcceptAsync(
         [AsParameters] Visit visit, SubscriptionOperations operations, [FromForm(Name = "callback_url")] string? url,
-        [FromForm] string? authorization, [FromForm(Name = "contact_email")] string? contact)
+        [FromForm] string? authorization, [FromForm(Name = "contact_email")] string? contact,
+        [FromForm(Name = EventTypeList.Field)] string? eventTypes)
     {
         var (invitation, error) = await ReadAsync(visit);
         if (invitation is null)
@@ -93,12 +95,15 @@ internal static class InvitationEndpoints
         }
 
         var secret = visit.Setup?.Secret ?? WebhookSignature.GenerateSecret();
+        // Lessons alone need no list, and then arrive as they do for any other customer.
+        var list = EventTypeList.Normalize(eventTypes) == EventType.Lesson ? null : EventTypeList.Normalize(eventTypes);
         var change = SettingsChange.None with
         {
             CallbackUrl = new Optional<string>(!string.IsNullOrWhiteSpace(url), url),
             Authorization = new Secret(authorization ?? ""),
             SigningSecret = new Secret(secret),
             ContactEmail = new Optional<string>(!string.IsNullOrWhiteSpace(contact), contact),
+            EventTypes = new Optional<string>(list is not null, list),
         };
         switch (await operations.AcceptInvitationAsync(Invited(visit.Context, invitation), invitation.SubscriptionId, change))
         {
@@ -109,6 +114,10 @@ internal static class InvitationEndpoints
                 return await OpenAsync(visit);
             case { Rejection: { Reason: CommandError.Invalid } invalid }:
                 return Problem.Create(StatusCodes.Status422UnprocessableEntity, invalid.Field, invalid.Detail);
+            case { Rejection.Field: EventTypeList.Field }:
+                return Problem.Create(
+                    StatusCodes.Status422UnprocessableEntity, EventTypeList.Field,
+                    "Other event types are not available yet. Select only lessons, and add the other types later in the portal.");
             default:
                 return Unavailable;
         }

@@ -1,8 +1,11 @@
 using System.Text.RegularExpressions;
 using Webhook.Cluster.Dashboard.Docs;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Subscriptions;
 using Webhook.Delivery;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
@@ -50,6 +53,20 @@ public sealed class ReceiverGuideTests
         var served = ids.Select(id => $"./docs#{id}").Concat(["./docs/lesson.json", "./docs/lesson.schema.json"]);
         var links = Regex.Matches(Html, " href=\"(?!https://)([^\"]+)\"").Select(link => link.Groups[1].Value);
         Assert.Empty(links.Except(served));
+    }
+
+    [Fact]
+    public void The_expressions_for_several_types_can_be_saved_without_a_warning()
+    {
+        var code = GuideText.Section("Write expressions for several types").Code;
+        var types = SettingsChange.None with { EventTypes = "course.completed lesson.completed" };
+
+        Assert.All([code[0], code[1]], filter =>
+        {
+            var change = types with { Filter = filter.Trim(), Transformation = code[2].Trim() };
+            Assert.Null(ExpressionChecks.CheckAll(WorkMeter.TransformationBudget, "customer-1", change, stored: null));
+            Assert.Empty(string.Concat(ExpressionChecks.GetWarnings(WorkMeter.TransformationBudget, change)));
+        });
     }
 
     [Fact]

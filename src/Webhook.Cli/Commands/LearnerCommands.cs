@@ -103,7 +103,7 @@ internal static class LearnerCommands
     {
         if (events.Count > 0)
         {
-            JsonTable.Print(events, ["subscription", "event_id", "state", "at", "probable"]);
+            JsonTable.Print(events, JsonTable.WithType(["subscription", "event_id", "state", "at", "probable"], events));
         }
 
         if (unanswered.GetArrayLength() > 0)

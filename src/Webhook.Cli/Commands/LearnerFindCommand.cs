@@ -143,7 +143,9 @@ internal static class LearnerFindCommand
             "state", "subscription", "event_id", "lesson", "at", "delivered_at", "reason", "link", "name", "learner_id", "match",
             "completed_at", "delay",
         ];
-        var rows = found.GetProperty("events").EnumerateArray().Select(row => Array.ConvertAll(columns, name => name switch
+        var events = found.GetProperty("events").EnumerateArray().ToList();
+        columns = JsonTable.WithType(columns, events);
+        var rows = events.Select(row => Array.ConvertAll(columns, name => name switch
         {
             "link" => nodeUrl + Text(row.GetProperty("path")),
             "name" => NestedCell(row, "learner", "name"),
@@ -151,6 +153,7 @@ internal static class LearnerFindCommand
             "learner_id" => NestedCell(row, "learner", "id"),
             "match" => row.GetProperty("probable").GetBoolean() ? "probable" : "",
             "lesson" => NestedCell(row, "lesson", "title"),
+            "type" => Cell(row, name),
             _ => FormatValue(name, row.GetProperty(name)),
         })).ToList();
         if (TextLayout.IsRedirected)
@@ -162,12 +165,13 @@ internal static class LearnerFindCommand
         // Scripts rely on the columns' positions, while people read the times in order.
         string[] order =
         [
-            "state", "subscription", "event_id", "lesson", "completed_at", "at", "delivered_at", "reason", "delay", "link",
-            "name", "learner_id", "match",
+            "state", "subscription", "event_id", "type", "lesson", "completed_at", "at", "delivered_at", "reason", "delay",
+            "link", "name", "learner_id", "match",
         ];
-        foreach (var row in rows)
+        foreach (var (row, e) in rows.Zip(events))
         {
-            var fields = order.Select(name => (Name: name, Value: row[Array.IndexOf(columns, name)]));
+            var fields = order.Intersect(columns).Select(name =>
+                (Name: name == "completed_at" ? EventOutput.NameOfTime(e) : name, Value: row[Array.IndexOf(columns, name)]));
             TextLayout.PrintFields([.. fields.Where(field => field.Value.Length > 0)]);
             Console.WriteLine();
         }

@@ -23,6 +23,8 @@ internal static class RejectionsCommand
 
     private static void Print(JsonElement list) => JsonTable.Print(
         list.GetProperty("rejections").EnumerateArray(),
-        ["at", "event_id", "reason", "detail", "accepted_later", "resolved", "lesson"],
+        JsonTable.WithType(
+            ["at", "event_id", "reason", "detail", "accepted_later", "resolved", "lesson"],
+            list.GetProperty("rejections").EnumerateArray()),
         (row, column) => column == "lesson" ? NestedCell(row, "lesson", "title") : Cell(row, column));
 }

@@ -26,8 +26,11 @@ internal sealed class DemoCluster : IAsyncDisposable
         var ports = FindFreePorts(numbers);
         _folder = Directory.CreateTempSubdirectory("webhook-demo-").FullName;
         var database = new Microsoft.Data.Sqlite.SqliteConnectionStringBuilder { DataSource = Path.Combine(_folder, "demo.db") };
+        var catalog = Path.Combine(_folder, "event-types");
+        SampleCatalog.Write(catalog);
         string[] settings =
         [
+            $"--Webhook:EventTypesPath={catalog}",
             $"--Webhook:Persistence:ConnectionString={database}",
             $"--Webhook:Delivery:Interval={interval}",
             "--Webhook:Delivery:AllowHttp=true",

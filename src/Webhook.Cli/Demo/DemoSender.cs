@@ -22,5 +22,8 @@ internal sealed class DemoSender(IEnumerable<string> contactPoints, DemoLedger l
     public Task<Receipt> SendUntrackedAsync(LessonCompleted lesson, CancellationToken cancellation) =>
         _sender.Value.SendAsync(lesson, cancellation);
 
+    public Task<Receipt> SendUntrackedAsync(RenderedEvent typed, CancellationToken cancellation) =>
+        _sender.Value.SendAsync(typed, cancellation);
+
     public ValueTask DisposeAsync() => _sender.IsValueCreated ? _sender.Value.DisposeAsync() : ValueTask.CompletedTask;
 }

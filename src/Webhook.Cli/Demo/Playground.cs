@@ -1,6 +1,7 @@
 using System.Reflection;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using Webhook.Messages;
 
 namespace Webhook.Cli.Demo;
 
@@ -13,6 +14,10 @@ internal sealed class Playground(DemoStage stage)
     private const string Picky = "sample-pharmacy";
     private const string Slow = "sample-railways";
     private const string Paused = "sample-museum";
+    private const string WithCourses = "sample-college";
+
+    /// <summary>How many lessons all customers get for each course event of <see cref="WithCourses"/>.</summary>
+    private const int LessonsPerCourseEvent = 25;
 
     /// <summary>Limits memory while no node is running. Further events are skipped.</summary>
     private const int MaxAwaitingReceipt = 500;
@@ -66,6 +71,8 @@ internal sealed class Playground(DemoStage stage)
     private async Task PrepareAsync(CancellationToken stop)
     {
         await stage.SubscribeAsync(SampleCustomers.All, stop);
+        var settings = new { event_types = SampleCatalog.Types.Append(EventType.Lesson) };
+        await stage.Cluster.RequestAsync(api => api.PutAsync(ApiPath.ForSubscription(WithCourses), settings), stop);
         await stage.PostAsync(Paused, "pause", null, stop);
         stage.Endpoint.RespondWith(Down, _ => StatusCodes.Status503ServiceUnavailable);
         stage.Endpoint.Handle(Unauthorized, context => Task.FromResult(
@@ -86,6 +93,7 @@ internal sealed class Playground(DemoStage stage)
     {
         var nodes = stage.Cluster.Nodes;
         Console.WriteLine($"The demo keeps running, and {SampleCustomers.All.Count} sample customers are getting lessons.");
+        Console.WriteLine($"{WithCourses} has also selected the course events from the catalog of event types.");
         Console.WriteLine();
         TextLayout.PrintFields([("  Dashboard", $"{nodes[0].Url}"), ("  Customer portal", portalLink)]);
         Console.WriteLine();
@@ -107,6 +115,7 @@ internal sealed class Playground(DemoStage stage)
         Console.WriteLine("  webhook subscription list");
         Console.WriteLine($"  webhook subscription show {Down}");
         Console.WriteLine($"  webhook subscription attempts {Flaky} --follow");
+        Console.WriteLine($"  webhook event list {WithCourses}");
         Console.WriteLine($"  webhook subscription resume {Paused}");
         if (nodes is [_, _, var third])
         {
@@ -135,6 +144,12 @@ internal sealed class Playground(DemoStage stage)
             if (receipts.Count < MaxAwaitingReceipt)
             {
                 receipts.Add(stage.Sender.SendUntrackedAsync(SampleCustomers.CreateEvent(customer, $"event-{sent + 1}"), stop));
+                if (Math.DivRem(sent, LessonsPerCourseEvent) is (var number, 0))
+                {
+                    var type = SampleCatalog.Types[number % SampleCatalog.Types.Count];
+                    var typed = SampleCatalog.CreateEvent(WithCourses, $"course-event-{number + 1}", type);
+                    receipts.Add(stage.Sender.SendUntrackedAsync(typed, stop));
+                }
             }
         }
     }

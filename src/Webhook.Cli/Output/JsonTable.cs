@@ -18,6 +18,13 @@ internal static class JsonTable
         }
     }
 
+    /// <summary>Adds the column <c>type</c> if an event has one. It comes last, because scripts rely on positions.</summary>
+    public static string[] WithType(string[] columns, IEnumerable<JsonElement> events) =>
+        events.Any(HasType) ? [.. columns, "type"] : columns;
+
+    /// <summary>Whether an event has another type than a lesson.</summary>
+    public static bool HasType(JsonElement e) => e.TryGetProperty("type", out _);
+
     public static TextTable Create(IEnumerable<JsonElement> rows, string[] columns, Func<JsonElement, string, string> cell) =>
         new(columns, [.. rows.Select(row => Array.ConvertAll(columns, column => cell(row, column)))]);
 }

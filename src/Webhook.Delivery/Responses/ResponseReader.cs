@@ -122,7 +122,10 @@ internal static class ResponseReader
             _ => "",
         };
         return new EndpointResponse(
-            (int)response.StatusCode, Truncation.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, response.HeaderOf, scheme);
+            (int)response.StatusCode, Truncation.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, response.HeaderOf, scheme)
+        {
+            HasOtherTypes = EventTypeList.SelectsOthers(request.Settings.EventTypes),
+        };
     }
 
     private static string HeaderOf(this HttpResponseMessage response, string name) =>

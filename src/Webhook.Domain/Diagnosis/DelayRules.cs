@@ -1,7 +1,7 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// Accounts for the time between a lesson's completion and its delivery. A cause is stated only for the time that an outage or
+/// Accounts for the time between an event's occurrence and its delivery. A cause is stated only for the time that an outage or
 /// the event's own history proves. Neither of them records a pause or a backlog.
 /// </summary>
 internal static class DelayRules
@@ -59,7 +59,8 @@ internal static class DelayRules
 
         if (timeline.CompletedAt is { } completed && timeline.AcceptedAt - completed >= MinDelay)
         {
-            labels.Add($"{TimeText.Format((timeline.DeliveredAt ?? delivered) - completed)} after completion");
+            var age = TimeText.Format((timeline.DeliveredAt ?? delivered) - completed);
+            labels.Add($"{age} after {(timeline.IsTyped ? "it occurred" : "completion")}");
         }
 
         return labels.Count == 0 ? null : CreateDelay(timeline) with { Summary = string.Join(", ", labels) };
@@ -73,7 +74,8 @@ internal static class DelayRules
 
     private static string? DescribeArrival(EventTimeline timeline) =>
         timeline.AcceptedAt - timeline.CompletedAt is { } wait && wait >= MinDelay
-            ? $"The event arrived from the sender {TimeText.Format(wait)} after the lesson was completed"
+            ? $"The event arrived from the sender {TimeText.Format(wait)} after "
+                + (timeline.IsTyped ? "it occurred" : "the lesson was completed")
             : null;
 
     private static IEnumerable<string> DescribeDetails(EventTimeline timeline, EventDelay delay, List<Cause> causes)

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
@@ -20,6 +21,47 @@ public static class EventComparison
     private const int Depth = 3;
 
     private const int MaxValueLength = 60;
+
+    /// <summary>The significance threshold for traits that rarely vary by chance.</summary>
+    private const double Possible = 0.25;
+
+    /// <summary>
+    /// Like <see cref="Find"/>, but compares each type only with itself, because types differ in their fields anyway. If no
+    /// delivered event has the type, the type is the difference.
+    /// </summary>
+    public static IReadOnlyList<EventDifference> FindByType(
+        IReadOnlyCollection<JsonElement> refused, IReadOnlyCollection<JsonElement> accepted, string called = "refused",
+        IReadOnlyCollection<JsonElement>? outage = null)
+    {
+        ArgumentNullException.ThrowIfNull(refused);
+        ArgumentNullException.ThrowIfNull(accepted);
+        if (refused.Concat(accepted).All(payload => TypeOf(payload) == EventType.Lesson))
+        {
+            return Find(refused, accepted, called, outage);
+        }
+
+        var delivered = accepted.ToLookup(TypeOf);
+        // If a type that used to be delivered is failing too, the endpoint may be refusing everything.
+        var mayBeOutage = outage?.Select(TypeOf).Any(delivered.Contains) == true;
+        var found = new List<EventDifference>();
+        foreach (var same in refused.GroupBy(TypeOf))
+        {
+            var (type, events) = (same.Key, same.Count());
+            if (delivered.Contains(type))
+            {
+                found.AddRange(Find([.. same], [.. delivered[type]], $"{called} {type}", outage)
+                    .Select(difference => difference with { Type = type }));
+            }
+            else if (!mayBeOutage && events >= Math.Min(refused.Count, 2)
+                && Chance(events, refused.Count, accepted.Count) <= Possible && accepted.Count > 0)
+            {
+                var subject = DescribeCount(events, refused.Count, called);
+                found.Add(new EventDifference(DifferenceKind.Value, EventType.Field, events, $"{subject} “{type}” in "));
+            }
+        }
+
+        return [.. found.OrderByDescending(difference => difference.Events).Take(MaxDifferences)];
+    }
 
     /// <summary>Returns the differences that are unlikely to be chance, strongest first.</summary>
     /// <param name="refused">Payloads that the endpoint refused.</param>
@@ -54,6 +96,9 @@ public static class EventComparison
             ? found
             : Strongest(fields, field => field.SharedValues, called);
     }
+
+    private static string TypeOf(JsonElement payload) =>
+        payload.TryGetProperty(EventType.Field, out var type) ? $"{type}" : EventType.Lesson;
 
     private static IReadOnlyList<EventDifference> Strongest(
         IEnumerable<ComparedField> fields, Func<ComparedField, IEnumerable<Trait>> traitsOf, string called)
@@ -145,7 +190,6 @@ public static class EventComparison
     private sealed record ComparedField(
         string Name, IReadOnlyList<FieldValue?> Refused, IReadOnlyList<FieldValue?> Accepted, IReadOnlyList<FieldValue?> Outage)
     {
-        private const double Possible = 0.25;
         private const double Unlikely = 0.05;
         private const double VeryUnlikely = 0.005;
 
@@ -293,6 +337,10 @@ public sealed record EventDifference(
 {
     /// <summary>The difference as a sentence.</summary>
     public string Text => $"{Observation}{Field}.";
+
+    /// <summary>The type whose events were compared. Omitted if all events are lessons, or the type is the difference.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Type { get; init; }
 }
 
 /// <summary>How refused events differ from delivered events, from strongest to weakest evidence.</summary>

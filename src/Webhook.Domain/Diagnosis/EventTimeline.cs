@@ -1,10 +1,13 @@
 namespace Webhook.Domain;
 
 /// <summary>What is known about an event's way from the learner to the endpoint.</summary>
-/// <param name="CompletedAt">The payload's <c>completed_at</c>; null if the payload has been deleted.</param>
+/// <param name="CompletedAt">The payload's <c>completed_at</c> or <c>timestamp</c>; null if the payload has been deleted.</param>
 /// <param name="AcceptedAt">When the event was first accepted.</param>
 internal sealed record EventTimeline(DateTimeOffset? CompletedAt, DateTimeOffset AcceptedAt)
 {
+    /// <summary>Whether the event has another type than a lesson, so that it need not be a completion.</summary>
+    public bool IsTyped { get; init; }
+
     /// <summary>The first delivery; null if there is none, if the event was filtered, or if it is no longer known.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 

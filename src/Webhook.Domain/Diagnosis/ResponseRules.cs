@@ -15,6 +15,9 @@ public sealed record EndpointResponse(int Status, string Body, bool IsPage, Func
 {
     private readonly string _challenge = Header("WWW-Authenticate");
 
+    /// <summary>Whether the subscription has selected a type besides lessons, which a suggested expression must handle.</summary>
+    public bool HasOtherTypes { get; init; }
+
     /// <summary>Whether the body or the <c>WWW-Authenticate</c> header contains any of <paramref name="signs"/>.</summary>
     internal bool Contains(params ReadOnlySpan<string> signs)
     {
@@ -121,10 +124,10 @@ public static partial class ResponseRules
         (response => response.Contains("Your client does not have permission to get URL"), ErrorKind.EndpointSetup,
             "The service requires cloud IAM authentication. Allow unauthenticated requests, and verify webhook signatures "
             + "instead."),
-        // Returned by Slack, Teams, Discord and Google Chat.
-        (response => response.Contains(
-                "no_text", "Summary or Text is required", "Cannot send an empty message", "Invalid JSON payload received"),
-            ErrorKind.EndpointSetup,
+        (response => response.HasOtherTypes && ExpectsChatMessage(response), ErrorKind.EndpointSetup,
+            "The endpoint expects its own message format. Add a payload transformation, such as "
+            + "{text: join(' ', [type, user.name || ''])}. Discord uses “content” instead of “text”."),
+        (ExpectsChatMessage, ErrorKind.EndpointSetup,
             "The endpoint expects its own message format. Add a payload transformation, such as "
             + "{text: join(' completed ', [user.name, lesson.title])}. Discord uses “content” instead of “text”."),
         (response => response.Scheme is not null && response.Contains(
@@ -206,6 +209,10 @@ public static partial class ResponseRules
     /// <summary>Returns a warning if a test's 2xx response suggests that the event was not processed; otherwise null.</summary>
     public static string? WarningFor(EndpointResponse response) =>
         Warnings.FirstOrDefault(rule => rule.Matches(response)).Warning;
+
+    /// <summary>Detects the errors of Slack, Teams, Discord and Google Chat.</summary>
+    private static bool ExpectsChatMessage(EndpointResponse response) => response.Contains(
+        "no_text", "Summary or Text is required", "Cannot send an empty message", "Invalid JSON payload received");
 
     /// <summary>
     /// Detects block pages from Cloudflare, CloudFront, F5, Imperva, Sucuri, Wordfence and ModSecurity, and CAPTCHAs.

@@ -45,6 +45,12 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
     /// <summary>Known only until the rejection is stored, which replaces it with keyed hashes. Never serialized.</summary>
     internal LearnerKey? Learner { get; init; }
 
+    /// <summary>What a search can match, besides the event id and the learner's hashes.</summary>
+    internal EventFields Fields => EventFields.None with { Lesson = Lesson, Type = Type };
+
+    /// <summary>The reason, for a place that does not show the type next to it.</summary>
+    internal string DetailWithType => Type is null or EventType.InvalidName ? Detail : $"{Detail} The event's type is {Type}.";
+
     /// <summary>A description of the reason. The wording may change.</summary>
     public string Detail => Reason switch
     {

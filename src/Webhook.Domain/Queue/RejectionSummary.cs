@@ -11,7 +11,7 @@ namespace Webhook.Domain;
 /// <param name="HasMore">Whether there may be more, which were not counted. Only an operator can resolve those.</param>
 /// <param name="LatestAt">When the latest event was rejected, in UTC.</param>
 /// <param name="Reason">Why the latest event was rejected.</param>
-/// <param name="Detail">A description of that reason, which names the field. The wording may change.</param>
+/// <param name="Detail">A description of that reason, which names the field and any type. The wording may change.</param>
 public sealed record RejectionSummary(int Count, bool HasMore, DateTimeOffset LatestAt, RejectReason Reason, string Detail)
 {
     /// <summary>When the earliest event was rejected, in UTC. The period to resend runs from here to <c>latest_at</c>.</summary>
@@ -26,7 +26,7 @@ public sealed record RejectionSummary(int Count, bool HasMore, DateTimeOffset La
     public static RejectionSummary? From(RejectionTally? tracked, RejectionTally? untracked) =>
         RejectionTally.Add(tracked, untracked) is not { } all
             ? null
-            : new(int.CreateSaturating(all.Count), all.HasMore, all.Latest.At, all.Latest.Reason, all.Latest.Detail)
+            : new(int.CreateSaturating(all.Count), all.HasMore, all.Latest.At, all.Latest.Reason, all.Latest.DetailWithType)
             {
                 FirstAt = all.FirstAt,
                 Untracked = int.CreateSaturating(untracked?.Count ?? 0),

@@ -1,6 +1,6 @@
 namespace Webhook.Domain;
 
-/// <summary>The learner who completed the lesson.</summary>
+/// <summary>The learner whom an event is about.</summary>
 /// <param name="Name">The learner's name; may be empty.</param>
 /// <param name="Email">The learner's email address; empty if there is none.</param>
 public sealed record Learner(string Name, string Email)

@@ -18,6 +18,7 @@ public sealed class RouteAccessTests : IAsyncLifetime
     [
         ("POST /v1/events", "sender operator"),
         ("POST /v1/subscriptions/{id}/events", "sender operator"),
+        ("POST /v1/subscriptions/{id}/typed-events", "sender operator"),
         ("GET /v1/outboxes/{id}/checkpoint", "sender operator"),
         ("PUT /v1/outboxes/{id}/checkpoint", "sender operator"),
         ("GET /v1/event-types", "reader support helpdesk operator"),

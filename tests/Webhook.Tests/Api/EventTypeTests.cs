@@ -102,6 +102,29 @@ public sealed class EventTypeTests(SharedNode shared) : IClassFixture<SharedNode
         Assert.Equal((Lesson, Lesson), (TypeOf(listed), TypeOf(listed.GetProperty("example"))));
     }
 
+    [Fact]
+    public async Task OpenAPI_describes_typed_events_on_their_own_route_which_takes_its_example()
+    {
+        var document = await Node.GetAsync("/openapi/v1.json");
+        var send = document.GetProperty("paths").GetProperty("/v1/subscriptions/{id}/typed-events");
+        await Node.OkAsync(
+            HttpMethod.Put, "/v1/subscriptions/types-route",
+            $$"""{"callback_url":"https://example.com","pause":true,"event_types":["{{Course}}"]}""");
+
+        foreach (var item in new[] { send, document.GetProperty("webhooks").GetProperty("typedEvent") })
+        {
+            var body = item.GetProperty("post").GetProperty("requestBody").GetProperty("content").GetProperty("application/json");
+            Assert.Equal("#/components/schemas/TypedEvent", $"{body.GetProperty("schema").GetProperty("$ref")}");
+            await Node.OkAsync(
+                HttpMethod.Post, "/v1/subscriptions/types-route/typed-events", $"{body.GetProperty("example")}", "a");
+        }
+
+        var described = document.GetProperty("components").GetProperty("schemas").GetProperty("TypedEvent");
+        Assert.Equal(
+            JsonElement.Parse(Typed).EnumerateObject().Select(field => field.Name).Order(),
+            described.GetProperty("properties").EnumerateObject().Select(field => field.Name).Order());
+    }
+
     private static string? TypeOf(JsonElement value) => value.TryGetProperty("type", out var type) ? type.GetString() : null;
 
     private async Task<IEnumerable<string?>> ListTypesAsync(string id, string search) =>

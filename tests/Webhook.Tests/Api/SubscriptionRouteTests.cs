@@ -46,6 +46,7 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
         new("GET", "/rejections?unresolved=true", null, NotFound, "200"),
         new("GET", "/statement", null, NotFound, "200"),
         new("POST", "/events", Payload, NotFound, NotFound),
+        new("POST", "/typed-events", Payload, NotFound, NotFound),
         new("POST", "/replay", """{"events":["sent"]}""", NotFound, Cancelled),
         new("POST", "/replay", """{"events":["held-2"]}""", NotFound, Cancelled),
         new("POST", "/replay", """{"events":["#1"]}""", NotFound, Cancelled),

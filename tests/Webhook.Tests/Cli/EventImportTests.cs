@@ -135,6 +135,20 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
     }
 
     [Fact]
+    public async Task Import_lists_a_line_of_an_unselected_type_as_rejected_and_continues()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
+        const string typed = """{"event_id":"b","payload":{"type":"course.completed","timestamp":"2020-03-01T10:00:00Z"}}""";
+        await File.WriteAllLinesAsync(HistoryPath, [Line("a"), typed, Line("c")]);
+
+        var (_, output, _) = await ImportAsync(HistoryPath);
+
+        Assert.Contains("2 accepted, 0 duplicate, 1 rejected", output, StringComparison.Ordinal);
+        Assert.Matches("Line 2: type.*not selected", Assert.Single(await File.ReadAllLinesAsync(RejectedPath)));
+    }
+
+    [Fact]
     public async Task Import_stops_at_a_rejected_line_that_it_cannot_save()
     {
         await File.WriteAllLinesAsync(HistoryPath, ["", Line("a", "yesterday")]);

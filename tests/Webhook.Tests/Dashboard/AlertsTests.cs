@@ -29,6 +29,23 @@ public sealed class AlertsTests
     }
 
     [Fact]
+    public void A_skipped_catalog_file_is_named_once_and_with_its_node_unless_all_nodes_skip_it()
+    {
+        var reports = new Dictionary<string, NodeReport?>
+        {
+            [First] = Healthy with { CatalogProblems = ["both.json"] },
+            [Second] = Healthy with { CatalogProblems = ["both.json", "second.json"] },
+        };
+        var overview = Overview() with { Reports = reports };
+
+        Assert.Collection(
+            In(overview),
+            alert => Assert.EndsWith("types: both.json", alert.Text, StringComparison.Ordinal),
+            alert => Assert.EndsWith("10.0.0.2:4053: second.json", alert.Text, StringComparison.Ordinal));
+        Assert.True(Alerts.AreNodesHealthy(overview));
+    }
+
+    [Fact]
     public void A_senders_mistake_raises_an_alert_but_leaves_the_nodes_healthy()
     {
         var overview = Overview(Normal, Healthy with { SenderWarning = "Check the ids." }, Member(Second));

@@ -18,7 +18,9 @@ internal static class EventBatchEndpoint
             .WithDescription(
                 $"Queues up to {HttpBatch.MaxEvents} events, in a body of up to 1 MiB. Returns one receipt for each event, in "
                     + "order: `accepted`, `duplicate` or `rejected`. **Check every receipt**: the status is 200 even if all "
-                    + "events are rejected. Retry a rejected event if it has `retry_after`, which is in seconds.")
+                    + "events are rejected. Retry a rejected event if it has `retry_after`, which is in seconds. A `payload` can "
+                    + "also be a `TypedEvent`, and a batch can mix types. An unselected type is rejected as `NoSubscription`, "
+                    + "with the field `type`. Generated clients send typed events one at a time, with `SendTypedEvent`.")
             .Accepts<SendEventsBody>("application/json").Produces<EventReceipts>()
             .ProducesProblem(StatusCodes.Status400BadRequest).ProducesProblem(StatusCodes.Status413PayloadTooLarge)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).WithMetadata(new SuccessLogLevel(LogLevel.Debug));

@@ -25,14 +25,17 @@ internal static class EventEndpoints
 
     public static void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/{id}/events", AcceptAsync)
-            .WithName("HandOverEvent").Requires(Operation.SendEvent).WithSummary("Send an event")
-            .WithDescription("Queues an event for at-least-once delivery. Put the event id in the `Idempotency-Key` header.")
-            .Accepts<object>("application/json").Produces<ReceiptBody>(StatusCodes.Status202Accepted)
-            .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
-            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).ProducesProblem(StatusCodes.Status422UnprocessableEntity)
-            .ProducesProblem(StatusCodes.Status429TooManyRequests).ProducesProblem(StatusCodes.Status503ServiceUnavailable)
-            .WithMetadata(new SuccessLogLevel(LogLevel.Debug));
+        MapSend(routes, "/{id}/events")
+            .WithName("HandOverEvent").WithSummary("Send an event")
+            .WithDescription(
+                "Queues an event for at-least-once delivery. Put the event id in the `Idempotency-Key` header. The body can also "
+                    + "be a `TypedEvent`, which generated clients send with `SendTypedEvent`.");
+        // A body with two schemas would change the generated clients' method for lessons.
+        MapSend(routes, "/{id}/typed-events")
+            .WithName("SendTypedEvent").WithSummary("Send an event of another type than a lesson")
+            .WithDescription(
+                "The same as `POST /v1/subscriptions/{id}/events`, with the schema of a typed event. If the subscription has not "
+                    + "selected the type, the response is 404 `subscription-not-found` with the field `type`. Do not retry it.");
         routes.MapGet("/{id}/events", ListAsync)
             .WithName("ListEvents").Requires(Operation.ViewEvents)
             .WithSummary("List events")
@@ -65,6 +68,14 @@ internal static class EventEndpoints
                     + "a replay; `not_found` then lists them too.")
             .Accepts<DropBody>("application/json").Produces<EventsDropped>().ProducesProblem(StatusCodes.Status404NotFound);
     }
+
+    private static RouteHandlerBuilder MapSend(IEndpointRouteBuilder routes, string pattern) =>
+        routes.MapPost(pattern, AcceptAsync).Requires(Operation.SendEvent)
+            .Accepts<object>("application/json").Produces<ReceiptBody>(StatusCodes.Status202Accepted)
+            .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
+            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).ProducesProblem(StatusCodes.Status422UnprocessableEntity)
+            .ProducesProblem(StatusCodes.Status429TooManyRequests).ProducesProblem(StatusCodes.Status503ServiceUnavailable)
+            .WithMetadata(new SuccessLogLevel(LogLevel.Debug));
 
     private static async Task<IResult> AcceptAsync(
         string id, HttpContext context, GatewayClient gateway, ReceiptRecorder recorder)
@@ -107,8 +118,8 @@ internal static class EventEndpoints
         int limit = 100,
         [Description(
             "Only events in which each of these words occurs, in any order, in the event id, the learner's name, email address, "
-                + "`id` or `ext_uid`, or the lesson's `id` or `title`. Case, accents and punctuation are ignored. `#17` finds "
-                + "the event with that sequence number.")]
+                + "`id` or `ext_uid`, the lesson's `id` or `title`, or the event's type. Case, accents and punctuation are "
+                + "ignored. `#17` finds the event with that sequence number.")]
             string? search = null,
         // Strings rather than DateTimeOffset: clients generated from a date-time format may omit the UTC offset.
         [Description("Only events at or after this time, in ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.")]
@@ -116,7 +127,7 @@ internal static class EventEndpoints
         [Description("Only events before this time.")] string? until = null,
         [Description(
             "Which time `since` and `until` apply to: `delivered` (the default; the acceptance if the event is not delivered), "
-                + "`accepted`, or `completed` (the lesson's `completed_at`).")]
+                + "`accepted`, or `completed` (a lesson's `completed_at`, or another type's `timestamp`).")]
             string? by = null)
     {
         if (Problem.CheckLimit(limit) is { } invalidLimit)

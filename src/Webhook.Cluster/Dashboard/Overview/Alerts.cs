@@ -29,7 +29,7 @@ internal static class Alerts
 
     public static IReadOnlyList<Alert> From(OverviewData overview) =>
     [
-        .. ForNodes(overview).Concat(ForSenders(overview)).Concat(ForSubscriptions(overview))
+        .. ForNodes(overview).Concat(ForSenders(overview)).Concat(ForCatalog(overview)).Concat(ForSubscriptions(overview))
             .OrderByDescending(t => t.Severity),
     ];
 
@@ -62,6 +62,14 @@ internal static class Alerts
                 "cluster");
         }
     }
+
+    /// <summary>Nodes usually have the same files, so each problem is shown once.</summary>
+    private static IEnumerable<Alert> ForCatalog(OverviewData overview) =>
+        from member in overview.Cluster.Members
+        from problem in overview.Reports.GetValueOrDefault(member.Address)?.CatalogProblems ?? []
+        group member.HostPort() by problem into nodes
+        let place = nodes.Count() == overview.Cluster.Members.Count ? "" : $" on {string.Join(", ", nodes)}"
+        select new Alert(nodes.Key, Severity.Warning, $"Catalog of event types{place}: {nodes.Key}");
 
     private static IEnumerable<Alert> ForLosses(IReadOnlyList<NodeReport> reports)
     {

@@ -11,7 +11,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <param name="DeliveredAt">When the event was delivered (UTC), or null.</param>
 /// <param name="Refusals">How many times the endpoint has refused the event since it was queued.</param>
 /// <param name="NextDueAt">When a deferred event is next due (UTC), or null.</param>
-/// <param name="Payload">The request body.</param>
+/// <param name="Payload">The request body, before any transformation.</param>
 /// <param name="Attempts">The delivery attempts, oldest first.</param>
 /// <param name="Curl">
 /// A freshly signed curl command that posts the event to the subscription's current URL, which may not be the URL that received
@@ -32,6 +32,10 @@ internal sealed record EventDetail(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Number { get; init; }
 
+    /// <summary>The event's type. Omitted for a lesson.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Type { get; init; }
+
     /// <summary>Set if the search for attempts reached its time limit, so that later attempts may be missing.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AttemptsIncomplete { get; init; }
@@ -40,7 +44,7 @@ internal sealed record EventDetail(
     [JsonPropertyName("powershell")]
     public string PowerShell { get; init; } = "";
 
-    /// <summary>When the learner completed the lesson, from the payload. Omitted for an operator notification.</summary>
+    /// <summary>A lesson's <c>completed_at</c> or another type's <c>timestamp</c>. Omitted for a notification.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? CompletedAt { get; init; }
 

@@ -29,7 +29,7 @@ internal sealed record ListedEvent(EventView View)
             return View;
         }
 
-        var timeline = new EventTimeline(CompletedAt, acceptedAt);
+        var timeline = new EventTimeline(CompletedAt, acceptedAt) { IsTyped = View.Type is not null };
         if (Unproven is null || earlier is { Outcome: null })
         {
             timeline = timeline with { DeliveredAt = deliveredAt };

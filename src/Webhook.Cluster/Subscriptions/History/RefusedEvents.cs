@@ -54,9 +54,11 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
 
         // Events that were parked by a failed transformation never reached the endpoint.
         var label = refused.Any(e => e.Event.Refusals > 0) ? "refused" : "parked";
-        return new EventsCompared(
-            refused.Count, accepted.Count,
-            EventComparison.Find([.. refused.Select(e => e.Payload)], accepted, label, outage.Value));
+        var payloads = refused.Select(e => e.Payload).ToList();
+        var differences = id == Messages.Ids.Operations
+            ? EventComparison.Find(payloads, accepted, label, outage.Value)
+            : EventComparison.FindByType(payloads, accepted, label, outage.Value);
+        return new EventsCompared(refused.Count, accepted.Count, differences);
     }
 
     /// <summary>Returns deferred and parked events, newest first.</summary>

@@ -143,7 +143,11 @@ internal sealed class LearnerErasure(
             await rejections.EraseAsync([learner], subscriptionId, cancellation);
         }
 
-        return [.. found.SelectMany(of => of.Select(r => new ErasedEvent(of.Key, r.EventId ?? "", EventStates.Rejected, r.At)))];
+        return
+        [
+            .. found.SelectMany(of => of.Select(r =>
+                new ErasedEvent(of.Key, r.EventId ?? "", EventStates.Rejected, r.At) { Type = r.Type })),
+        ];
     }
 
     private bool IsSearchOver(long startedAt) => Stopwatch.GetElapsedTime(startedAt) > _timeLimit / 2;
@@ -375,6 +379,7 @@ internal sealed class LearnerErasure(
                     new ErasedEvent(subscriptionId, match.Trail.EventId, match.GetState(Start, CheckedUntil), match.At)
                     {
                         Probable = match.IsProbable,
+                        Type = match.Type,
                     })
                 .Concat(Responses.Where(r => Trails.Find(r.Key) is null)
                     .Select(r => new ErasedEvent(subscriptionId, r.Key, EventStates.Dropped, r.Value)));
@@ -431,4 +436,8 @@ public sealed record ErasedEvent(string Subscription, string EventId, string Sta
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Probable { get; init; }
+
+    /// <summary>The event's type. Omitted for a lesson, and if the payload was already deleted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Type { get; init; }
 }

@@ -42,7 +42,8 @@ internal sealed class LearnerFinder(
 
         try
         {
-            return await Task.Run(() => SearchAsync(query, after ?? new ScanPosition("", 0), cancellation), cancellation);
+            var found = await Task.Run(() => SearchAsync(query, after ?? new ScanPosition("", 0), cancellation), cancellation);
+            return found with { Scope = DescribeScope(query, hasTypes: found.Events.Any(e => e.Type is not null)) };
         }
         finally
         {
@@ -52,7 +53,7 @@ internal sealed class LearnerFinder(
 
     private async Task<LearnerEvents> SearchAsync(LearnerQuery query, ScanPosition position, CancellationToken cancellation)
     {
-        var result = new LearnerEvents([], 0, 0, [], null, DescribeScope(query), []) { Subscription = query.Subscription };
+        var result = new LearnerEvents([], 0, 0, [], null, "", []) { Subscription = query.Subscription };
         var search = new Search(
             query, new LearnerRecords(query.Learner) { WrittenSince = GetWrittenSince(query.Since) },
             await rejections.FindAsync(query.Learner, query.Subscription, cancellation), Stopwatch.GetTimestamp());
@@ -169,13 +170,14 @@ internal sealed class LearnerFinder(
     private async Task<long> FindStartAsync(string id, DateTimeOffset? writtenSince, CancellationToken cancellation) =>
         writtenSince is { } time ? await journal.FindFirstSinceAsync(id, 1, time, cancellation) : 1;
 
-    private string DescribeScope(LearnerQuery query) =>
+    private string DescribeScope(LearnerQuery query, bool hasTypes) =>
         (query.Subscription is { } id ? $"{LearnerScan.DescribeScope(id)} " : "")
         + "The search covers queued and parked events, deliveries and rejections of the last "
         + $"{TimeText.Format(RejectionTable.GetLifetime(policy))}, and discards of the last {TimeText.Format(policy.Retention)}."
         + (query.Since is { } since ? $" Events that arrived before {TimeText.Utc(since)} are left out." : "")
         + (query.Until is { } until
-            ? $" Events that arrived at or after {TimeText.Utc(until)} are left out, even if the lesson was completed earlier. "
+            ? $" Events that arrived at or after {TimeText.Utc(until)} are left out, even if "
+                + $"{(hasTypes ? "they occurred" : "the lesson was completed")} earlier. "
                 + "To find results that were sent late, search without an end date."
             : "");
 

@@ -17,6 +17,8 @@ internal sealed class RejectionCounts(string subscription, int generation)
 
     private const string KeyColumns = "subscription, tracked";
 
+    private static readonly string TypeColumn = $"varchar({Messages.EventType.MaxLength}) NULL";
+
     public static readonly TableDefinition Definition = new(Name, engine => $"""
         subscription {engine.IdType} NOT NULL,
         tracked int NOT NULL,
@@ -28,11 +30,12 @@ internal sealed class RejectionCounts(string subscription, int generation)
         reason varchar(32) NOT NULL,
         field varchar({RejectedEvent.MaxFieldLength}) NOT NULL,
         problem varchar(16) NOT NULL,
+        event_type {TypeColumn},
         PRIMARY KEY ({KeyColumns})
-        """);
+        """, AddColumnsAsync);
 
     private static readonly string[] UpdatedColumns =
-        ["generation", "events", "has_more", "first_at", "latest_at", "reason", "field", "problem"];
+        ["generation", "events", "has_more", "first_at", "latest_at", "reason", "field", "problem", "event_type"];
 
     public string Subscription => subscription;
 
@@ -93,6 +96,10 @@ internal sealed class RejectionCounts(string subscription, int generation)
             connection, engine, Name, KeyColumns, UpdatedColumns, UpdatedColumns,
             counts.SelectMany(c => new[] { c.ToRow(isTracked: true), c.ToRow(isTracked: false) }), cancellationToken);
 
+    // compat: 0.21
+    private static Task AddColumnsAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken) =>
+        TableDefinition.AddColumnAsync(connection, Name, "event_type", TypeColumn, cancellationToken);
+
     private object?[] ToRow(bool isTracked)
     {
         var tally = isTracked ? Tracked : Untracked;
@@ -100,7 +107,7 @@ internal sealed class RejectionCounts(string subscription, int generation)
         [
             subscription, isTracked ? 1 : 0, generation, tally?.Count ?? 0, tally?.HasMore == true ? 1 : 0,
             tally?.FirstAt.UtcTicks ?? 0, tally?.Latest.At.UtcTicks ?? 0, tally?.Latest.Reason.ToString() ?? "",
-            tally?.Latest.Field ?? "", tally?.Latest.Problem ?? "",
+            tally?.Latest.Field ?? "", tally?.Latest.Problem ?? "", tally?.Latest.Type,
         ];
     }
 
@@ -141,9 +148,20 @@ internal sealed class RejectionCounts(string subscription, int generation)
         [Column("problem"), NotNull]
         public string Problem { get; set; } = "";
 
+        /// <summary>Null for a lesson.</summary>
+        [Column("event_type")]
+        public string? EventType { get; set; }
+
         public RejectionTally? ToTally() => LatestAt == 0 ? null : new(
             Events, new DateTimeOffset(FirstAt, TimeSpan.Zero),
-            new RejectionRecord { Reason = Reason, Field = Field, Problem = Problem, RejectedAt = LatestAt }.ToEvent(),
+            new RejectionRecord
+            {
+                Reason = Reason,
+                Field = Field,
+                Problem = Problem,
+                RejectedAt = LatestAt,
+                EventType = EventType,
+            }.ToEvent(),
             HasMore == 1);
     }
 }

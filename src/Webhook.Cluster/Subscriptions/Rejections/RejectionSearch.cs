@@ -41,7 +41,7 @@ internal sealed class RejectionSearch(RejectionTable table, EventSearch events, 
             return notFound;
         }
 
-        var fact = $"The event was rejected at {TimeText.Utc(rejected.At)}. {rejected.Detail}"
+        var fact = $"The event was rejected at {TimeText.Utc(rejected.At)}. {rejected.DetailWithType}"
             + (rejected.Resolved ? " An operator marked the rejection as resolved." : "");
         return notFound switch
         {
@@ -60,7 +60,7 @@ internal sealed class RejectionSearch(RejectionTable table, EventSearch events, 
         return [new(null, text), .. emails.Select(email => new LearnerKey(email, null))];
     }
 
-    /// <summary>Finds the rejections whose lesson or event id has some of the words, and whose learner has the others.</summary>
+    /// <summary>Finds the rejections whose lesson, type or id has some of the words, and whose learner has the others.</summary>
     private async Task<List<RejectedEvent>> FindByLearnerAndLessonAsync(
         string id, int? generation, EventFilter filter, CancellationToken cancellation)
     {
@@ -85,7 +85,7 @@ internal sealed class RejectionSearch(RejectionTable table, EventSearch events, 
 
         string OtherWordsOf(RejectedEvent rejected)
         {
-            var fields = EventFields.None with { Lesson = rejected.Lesson };
+            var fields = rejected.Fields;
             return string.Join(' ', words.Where(w => !w.Query.Matches(rejected.EventId ?? "", 0, fields)).Select(w => w.Text));
         }
     }

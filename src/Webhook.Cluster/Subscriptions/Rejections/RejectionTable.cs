@@ -64,7 +64,7 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
             subscriptionId, generation, rows => NewestFirst(rows.Where(r => r.EventId == eventId)), cancellationToken)
             is [var latest, ..] ? latest : null;
 
-    /// <summary>Returns a subscription's rejections of a learner, or whose event id or lesson matches, newest first.</summary>
+    /// <summary>Returns a subscription's rejections of a learner, or whose id, lesson or type matches, newest first.</summary>
     public async Task<IReadOnlyList<RejectedEvent>> SearchAsync(
         string subscriptionId, int? generation, string text, IReadOnlyCollection<LearnerKey> learners,
         CancellationToken cancellationToken)
@@ -76,7 +76,7 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         [
             .. from row in rows
                let rejected = row.ToEvent()
-               where isLearner(row) || query.Matches(row.EventId, 0, EventFields.None with { Lesson = rejected.Lesson })
+               where isLearner(row) || query.Matches(row.EventId, 0, rejected.Fields)
                select rejected,
         ];
     }

@@ -53,6 +53,14 @@ public sealed class DelayRulesTests
     }
 
     [Fact]
+    public void An_old_event_of_another_type_is_not_called_a_completion()
+    {
+        var delay = Describe(DeliveredAfter(Minute) with { CompletedAt = Friday - (72 * Hour), IsTyped = true })!;
+
+        Assert.All([delay.Summary, delay.Explanation], text => Assert.Matches("3 days after it occurred", text));
+    }
+
+    [Fact]
     public void A_short_wait_in_the_queue_does_not_hide_a_long_wait_at_the_sender()
     {
         var timeline = DeliveredAfter(10 * Minute) with { CompletedAt = Friday - (72 * Hour) };

@@ -148,6 +148,15 @@ public sealed class ResponseRulesTests
         Assert.Contains(warning ?? "", doubt ?? "", StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void The_transformation_for_a_chat_service_reads_the_type_if_other_types_are_selected()
+    {
+        var response = new EndpointResponse(400, "no_text", false, _ => "", null);
+
+        AssertExplains(response, ErrorKind.EndpointSetup, "lesson.title");
+        AssertExplains(response with { HasOtherTypes = true }, ErrorKind.EndpointSetup, "[type, ");
+    }
+
     private static void AssertExplains(EndpointResponse answer, ErrorKind kind, string advice)
     {
         var explained = ResponseRules.Explain(answer);

@@ -93,6 +93,8 @@ public static class GeneratedClientUse
         Assert.StartsWith("whsec_", (await client.ReplaceSecretAsync(Id)).Secret);
         await FailsAsync(409, "Idempotency-Key", () => client.HandOverEventAsync(Id, "event-1", Lesson("Another Lesson")));
         await FailsAsync(404, "id", () => client.HandOverEventAsync("nobody", "event-1", Lesson("A Sample Lesson")));
+        var typed = new TypedEvent { Type = "course.published", Timestamp = DateTimeOffset.UtcNow };
+        await FailsAsync(404, "type", () => client.SendTypedEventAsync(Id, "unselected", typed));
         await FailsAsync(422, "callback_url", () => client.PutSubscriptionAsync(Id, null, null, new PutBody { Callback_url = "nowhere" }));
         await FailsAsync(409, null, () => client.TestMailAsync(new TestMailBody { To = "engineer@example.com" }));
         await FailsAsync(404, "address", () => client.LeaveClusterAsync(new AddressBody { Address = "nobody:1" }));

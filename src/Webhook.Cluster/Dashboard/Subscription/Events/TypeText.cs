@@ -1,0 +1,16 @@
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Cluster.Dashboard.Subscription;
+
+/// <summary>The event pages mention types only where there are others than lessons.</summary>
+internal static class TypeText
+{
+    public static bool SelectsOthers(SubscriptionView view) => EventTypeList.SelectsOthers(EventTypeList.Join(view.EventTypes));
+
+    /// <summary>The heading of the column that shows a lesson's title, or another event's type.</summary>
+    public static string Heading(bool hasOthers) => hasOthers ? "Lesson or type" : "Lesson";
+
+    /// <summary>The same values, in a list of what a search matches.</summary>
+    public static string Searchable(SubscriptionView view) => SelectsOthers(view) ? "lesson, type" : "lesson";
+}

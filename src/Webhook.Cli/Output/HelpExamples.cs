@@ -36,6 +36,7 @@ internal static class HelpExamples
         "webhook subscription check acme",
         "webhook subscription secret acme",
         "webhook subscription preview acme --transformation \"{learner: user.email, score: score_percent}\"",
+        "webhook subscription preview acme --type course.completed --transformation \"{type: type, learner: user.email}\"",
         "webhook subscription link acme --valid-for 3d",
         "webhook subscription link globex --invite",
         "webhook subscription unlink acme",

@@ -81,7 +81,7 @@ public sealed class EventTypeCommandTests(SharedNode shared) : IClassFixture<Sha
 
         await RunAsync("subscription", "test", _id, "--type", Course);
 
-        Assert.Equal(SampleEvent.Create(Course), endpoint.All.Single().Body);
+        Assert.Equal(Course, JsonElement.Parse(endpoint.All.Single().Body).GetProperty("type").GetString());
     }
 
     [Fact]

@@ -2,8 +2,10 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Api;
 
@@ -123,6 +125,25 @@ public sealed class EventTypeTests(SharedNode shared) : IClassFixture<SharedNode
         Assert.Equal(
             JsonElement.Parse(Typed).EnumerateObject().Select(field => field.Name).Order(),
             described.GetProperty("properties").EnumerateObject().Select(field => field.Name).Order());
+    }
+
+    [Fact]
+    public async Task An_operator_notification_is_shown_without_an_event_type_or_a_completion()
+    {
+        const string path = "/v1/subscriptions/_operations";
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("_operations", endpoint.Url);
+        var payload = """{"type":"subscription.suspended","timestamp":"2020-03-01T09:30:00Z","data":{}}"""u8.ToArray();
+        var notification = new AcceptEvent("_operations", "note", payload) { HappenedAt = DateTimeOffset.UtcNow };
+        await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(notification, default);
+        await node.AwaitAsync("_operations", view => view.GetProperty("delivered").GetInt32() == 1, "it is delivered");
+
+        var listed = (await node.GetAsync($"{path}/events?state=delivered")).GetProperty("events")[0];
+        var shown = await node.GetAsync($"{path}/events/note");
+
+        Assert.All([listed, shown], e =>
+            Assert.DoesNotContain(e.EnumerateObject(), field => field.Name is "type" or "completed_at" or "delay"));
     }
 
     private static string? TypeOf(JsonElement value) => value.TryGetProperty("type", out var type) ? type.GetString() : null;

@@ -36,7 +36,8 @@ public static class GeneratedClientUse
 
         Assert.Equal("accepted", (await client.HandOverEventAsync(Id, "event-1", Lesson("A Sample Lesson"))).Receipt);
         await UntilAsync(async () => (await client.GetSubscriptionAsync(Id)).Delivered == 1, timeout);
-        Assert.Equal(Outcome.Delivered, (await client.TestSubscriptionAsync(Id)).Outcome);
+        Assert.Equal("lesson.completed", Assert.Single((await client.ListEventTypesAsync()).Event_types).Type);
+        Assert.Equal(Outcome.Delivered, (await client.TestSubscriptionAsync(Id, null)).Outcome);
         Assert.Equal(
             ["missing_authorization", "wrong_authorization"],
             (await client.CheckEndpointAsync(Id)).Checks.Where(check => !check.Passed).Select(check => check.Name));

@@ -44,6 +44,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         Assert.DoesNotContain("removed", report.Reasons.Keys);
         Assert.Equal(["signed-up-late"], report.Missing);
         Assert.Equal(NewUrl, (await node.GetAsync("/v1/subscriptions/moved")).GetProperty("callback_url").GetString());
+        Assert.Equal("course.completed", $"{(await node.GetAsync("/v1/subscriptions/moved")).GetProperty("event_types")[0]}");
         Assert.True((await node.GetAsync("/v1/subscriptions/signed-up")).GetProperty("authorization_set").GetBoolean());
         Assert.Equal(["kept"], await QueuedAsync(node, "dropped"));
         Assert.Empty(await QueuedAsync(node, "erased"));
@@ -306,6 +307,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         private async Task ChangeAsync()
         {
             await PutAsync("moved", new { callback_url = NewUrl });
+            await PutAsync("moved", new { event_types = "course.completed" });
             await PutAsync("rotated", new { authorization = "Bearer new" });
             await PutAsync("signed-up", new { callback_url = NewUrl, authorization = "Bearer new" });
             await PutAsync("returned?discard=false", new { callback_url = NewUrl });

@@ -10,7 +10,4 @@ internal static class TypeText
 
     /// <summary>The heading of the column that shows a lesson's title, or another event's type.</summary>
     public static string Heading(bool hasOthers) => hasOthers ? "Lesson or type" : "Lesson";
-
-    /// <summary>The same values, in a list of what a search matches.</summary>
-    public static string Searchable(SubscriptionView view) => SelectsOthers(view) ? "lesson, type" : "lesson";
 }

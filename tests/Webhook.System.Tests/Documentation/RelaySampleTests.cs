@@ -153,10 +153,11 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         await relay.UntilLoggedAsync("Relay is ready");
 
         await database.ExecuteAsync(Guide.CodeIn("sql").Single().Replace("customer-1", customer, StringComparison.Ordinal));
+        // On MySQL, Django takes a new row's id from LAST_INSERT_ID, which is 0 without AUTO_INCREMENT.
         await database.ExecuteAsync(
-            "CREATE TABLE attempts (id integer PRIMARY KEY, customer text, learner_id integer, learner_name text, lesson_id "
-                + "integer, lesson_title text, completed_at timestamp, event_id varchar(128)) "
-                + (scheme == "mysql2" ? "CHARACTER SET utf8mb4" : ""));
+            $"CREATE TABLE attempts (id integer PRIMARY KEY {(scheme == "mysql2" ? "AUTO_INCREMENT" : "")}, customer text, "
+                + "learner_id integer, learner_name text, lesson_id integer, lesson_title text, completed_at timestamp, "
+                + $"event_id varchar(128)) {(scheme == "mysql2" ? "CHARACTER SET utf8mb4" : "")}");
         await RunAsync("ruby", "-e", Ruby);
         // Only Debian's own Python sees Debian's Django.
         await RunAsync("/usr/bin/python3", "-Bc", Python);

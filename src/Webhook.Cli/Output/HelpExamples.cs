@@ -22,7 +22,7 @@ internal static class HelpExamples
         "webhook subscription attempts acme --follow",
         "webhook subscription attempts acme --failed",
         "webhook subscription rejections acme",
-        "webhook subscription resolve acme --event attempt-17",
+        "webhook subscription resolve acme --event event-17",
         "webhook subscription resolve --all-subscriptions --until 2h",
         "webhook subscription cancel acme",
         "webhook subscription remove acme",

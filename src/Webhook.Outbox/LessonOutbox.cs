@@ -78,13 +78,7 @@ public sealed class LessonOutbox
         IEnumerable<LessonCompleted> lessons, DbTransaction transaction, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(lessons);
-        ArgumentNullException.ThrowIfNull(transaction);
-        if (transaction.Connection is null)
-        {
-            throw new ArgumentException("The transaction has ended. Add events before committing.", nameof(transaction));
-        }
-
-        await InsertAsync(lessons, transaction.Connection, transaction, cancellation).ConfigureAwait(false);
+        await AddEventAsync(lessons.Select(LessonPayload.ToRendered), transaction, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
@@ -107,9 +101,61 @@ public sealed class LessonOutbox
         IEnumerable<LessonCompleted> lessons, DbConnection connection, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(lessons);
+        await AddEventAsync(lessons.Select(LessonPayload.ToRendered), connection, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Adds an event of any type to the outbox. The event is sent shortly after <paramref name="transaction"/> commits, and never
+    /// if it rolls back.
+    /// </summary>
+    /// <remarks>
+    /// Events are not validated here. An invalid event is rejected later: the rejection is logged, and the event stays in the
+    /// table for 30 days with the reason.
+    /// </remarks>
+    /// <param name="rendered">The event to add, usually from <see cref="TypedEvent.Create"/>.</param>
+    /// <param name="transaction">Your service's open transaction. The event is stored in that transaction's database.</param>
+    /// <param name="cancellation">Cancels the insert.</param>
+    public Task AddEventAsync(RenderedEvent rendered, DbTransaction transaction, CancellationToken cancellation = default) =>
+        AddEventAsync([rendered], transaction, cancellation);
+
+    /// <summary>Adds several events of any type, using batched inserts.</summary>
+    /// <inheritdoc cref="AddEventAsync(RenderedEvent, DbTransaction, CancellationToken)"/>
+    public async Task AddEventAsync(
+        IEnumerable<RenderedEvent> events, DbTransaction transaction, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(events);
+        ArgumentNullException.ThrowIfNull(transaction);
+        if (transaction.Connection is null)
+        {
+            throw new ArgumentException("The transaction has ended. Add events before committing.", nameof(transaction));
+        }
+
+        await InsertAsync(events, transaction.Connection, transaction, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Adds an event of any type within a <see cref="TransactionScope"/>. The event is sent shortly after the scope commits, and
+    /// never if it rolls back.
+    /// </summary>
+    /// <param name="rendered">The event to add, usually from <see cref="TypedEvent.Create"/>.</param>
+    /// <param name="connection">
+    /// The connection that saves your change. It is enlisted in the ambient transaction, and is left open or closed as it was.
+    /// </param>
+    /// <param name="cancellation">Cancels the insert.</param>
+    /// <exception cref="InvalidOperationException">There is no ambient transaction.</exception>
+    /// <exception cref="NotSupportedException">The driver does not support ambient transactions.</exception>
+    public Task AddEventAsync(RenderedEvent rendered, DbConnection connection, CancellationToken cancellation = default) =>
+        AddEventAsync([rendered], connection, cancellation);
+
+    /// <summary>Adds several events of any type within a <see cref="TransactionScope"/>, using batched inserts.</summary>
+    /// <inheritdoc cref="AddEventAsync(RenderedEvent, DbConnection, CancellationToken)"/>
+    public async Task AddEventAsync(
+        IEnumerable<RenderedEvent> events, DbConnection connection, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(events);
         ArgumentNullException.ThrowIfNull(connection);
         var ambient = Transaction.Current ?? throw new InvalidOperationException(
-            "There is no ambient transaction, so the event would not be committed with the lesson. Create a TransactionScope "
+            "There is no ambient transaction, so the event would not be committed with your data. Create a TransactionScope "
                 + "with TransactionScopeAsyncFlowOption.Enabled, or pass a DbTransaction instead of the connection.");
 
         // EF Core closes its connection after each operation.
@@ -122,7 +168,7 @@ public sealed class LessonOutbox
         try
         {
             Enlist(connection, ambient);
-            await InsertAsync(lessons, connection, null, cancellation).ConfigureAwait(false);
+            await InsertAsync(events, connection, null, cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -152,7 +198,7 @@ public sealed class LessonOutbox
 
     /// <summary>
     /// Queues the kept events of the named subscriptions again, including events that were rejected as
-    /// <see cref="RejectReason.NoSubscription"/>. Use it after recreating subscriptions that a restore lost.
+    /// <see cref="RejectReason.NoSubscription"/>. Use it after repeating sign-ups or selections of types that a restore lost.
     /// </summary>
     /// <param name="since">Resends events whose latest receipt was at or after this time, by the database's clock.</param>
     /// <param name="subscriptions">The subscription ids. No other subscription's events are resent.</param>
@@ -259,11 +305,11 @@ public sealed class LessonOutbox
     }
 
     private async Task InsertAsync(
-        IEnumerable<LessonCompleted> lessons, DbConnection connection, DbTransaction? transaction, CancellationToken cancellation)
+        IEnumerable<RenderedEvent> events, DbConnection connection, DbTransaction? transaction, CancellationToken cancellation)
     {
-        foreach (var events in lessons.Select(ToStored).Chunk(MaxEventsPerInsert))
+        foreach (var batch in events.Select(ToStored).Chunk(MaxEventsPerInsert))
         {
-            await OutboxTable.InsertAsync(events, connection, transaction, cancellation).ConfigureAwait(false);
+            await OutboxTable.InsertAsync(batch, connection, transaction, cancellation).ConfigureAwait(false);
         }
 
         SignalAdded();
@@ -352,14 +398,13 @@ public sealed class LessonOutbox
     private void SignalAdded() =>
         Interlocked.Exchange(ref _added, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
-    private static RenderedEvent ToStored(LessonCompleted lesson)
+    private static RenderedEvent ToStored(RenderedEvent rendered)
     {
-        ArgumentNullException.ThrowIfNull(lesson);
-        var payload = LessonPayload.Render(lesson);
-        var stored = payload.AsMemory(0, Math.Min(payload.Length, OutboxTable.MaxPayloadBytes));
-        return new RenderedEvent(OutboxTable.ToSafeId(lesson.SubscriptionId), OutboxTable.ToSafeId(lesson.EventId), stored)
+        ArgumentNullException.ThrowIfNull(rendered);
+        var stored = rendered.Payload[..Math.Min(rendered.Payload.Length, OutboxTable.MaxPayloadBytes)];
+        return new RenderedEvent(OutboxTable.ToSafeId(rendered.SubscriptionId), OutboxTable.ToSafeId(rendered.EventId), stored)
         {
-            TraceParent = Tracing.Checked(Activity.Current?.Id),
+            TraceParent = Tracing.Checked(rendered.TraceParent) ?? Tracing.Checked(Activity.Current?.Id),
         };
     }
 }

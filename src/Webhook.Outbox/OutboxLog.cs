@@ -25,6 +25,13 @@ internal static partial class OutboxLog
     public static partial void SubscriptionMissing(ILogger logger, string subscription);
 
     [LoggerMessage(
+        LogLevel.Warning,
+        "Resent {Type} events for {Subscription} are being rejected, because the subscription no longer selects that type. They "
+            + "stay in lesson_outbox_kept. If a restore or failover lost the selection, select the type again, then run "
+            + "'webhook outbox resend --since TIME --subscription ID', or call ResendAsync with the subscription's id")]
+    public static partial void TypeUnselected(ILogger logger, string type, string subscription);
+
+    [LoggerMessage(
         LogLevel.Information,
         "Subscription {Subscription} does not exist or is cancelled, so its events are not delivered (NoSubscription). If this "
             + "customer uses webhooks, check subscription_id")]

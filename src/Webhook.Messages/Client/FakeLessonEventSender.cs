@@ -1,8 +1,8 @@
 namespace Webhook.Messages;
 
 /// <summary>
-/// An in-memory <see cref="ILessonEventSender"/> for tests. It behaves like a cluster in which every subscription exists: it
-/// validates and deduplicates events, and returns the same receipts. It also stores an outbox's checkpoints.
+/// An in-memory <see cref="ILessonEventSender"/> for tests. It behaves like a cluster in which every subscription exists and
+/// selects every type: it validates and deduplicates events, and returns the same receipts. It also stores outbox checkpoints.
 /// </summary>
 public sealed class FakeLessonEventSender : ILessonEventSender, ICheckpointClient
 {

@@ -21,7 +21,8 @@ public interface ILessonEventSender
     Task<Receipt> SendAsync(LessonCompleted lesson, CancellationToken cancellation = default);
 
     /// <summary>
-    /// Validates and sends an event whose payload is already JSON, retrying until the cluster returns a final receipt.
+    /// Validates and sends an event whose payload is already JSON, such as a <see cref="TypedEvent"/>, retrying until the cluster
+    /// returns a final receipt.
     /// </summary>
     /// <inheritdoc cref="SendAsync(LessonCompleted, CancellationToken)"/>
     Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default);

@@ -307,6 +307,9 @@ internal sealed class OutboxTable
 internal sealed record StoredEvent(long Id, RenderedEvent Event, KeptRow Kept)
 {
     public bool IsResent => Kept is KeptRow.Accepted or KeptRow.NeverAccepted;
+
+    /// <summary>Null for a lesson.</summary>
+    public string? Type { get; } = TypedEvent.TypeOf(Event);
 }
 
 /// <summary>What <c>lesson_outbox_kept</c> holds under an outbox row's id.</summary>

@@ -85,6 +85,46 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
     }
 
     [Theory]
+    [MemberData(nameof(KindsAndWays))]
+    public async Task Erasure_finds_typed_events_by_their_user_and_never_by_their_data(string kind, bool usesSql)
+    {
+        var database = await databases.NewAsync(kind, Keep);
+        var outbox = new LessonOutbox(database.Connect);
+        var table = new OutboxTable(database.Connect, Keep);
+        await table.TryLeaseAsync("lease", default);
+        var mention = new { Id, Email = "ann@example.com" };
+        object?[] data =
+        [
+            null, mention, new { User = mention }, "not an object", new { Notes = new string('€', 100_000) },
+            new { Course = new { Unit = mention, Lesson = mention, Data = mention, CustomFields = mention } },
+        ];
+        var ann = new[] { Ann, Ann with { CustomFields = new CustomFields().Add("a", "b").Add("data", "c") } };
+        var others = EventsOf("other", [.. Others, null]);
+        RenderedEvent[] events = [.. EventsOf("ann", ann), .. others, .. EventsOf("former", [Ann with { Email = "" }])];
+        await database.CommitEventsAsync(outbox, events);
+        await table.RemoveAsync((await table.ReadAsync(PollRange.Beginning, [], default)).Select(ReceiptOf), default);
+        await database.CommitEventsAsync(outbox, events);
+
+        await EraseAsync("ann@example.com", "", others.Count + data.Length);
+        await EraseAsync("", Id, others.Count);
+
+        List<RenderedEvent> EventsOf(string subscription, User?[] users) =>
+        [
+            .. from user in users
+               from fields in data
+               select TypedEvent.Create(subscription, "event-1", "course.completed", DateTimeOffset.UnixEpoch, user, fields),
+        ];
+
+        async Task EraseAsync(string email, string id, int remaining)
+        {
+            await (usesSql ? RunSqlAsync(database, kind, email, id) : outbox.EraseLearnerAsync(email, id));
+            var kept = await SubscriptionsInAsync(database, "lesson_outbox_kept");
+            Assert.Equal((remaining, others.Count), (kept.Count, kept.Count(subscription => subscription == "other")));
+            Assert.Equal(["", .. kept], await SubscriptionsInAsync(database, "lesson_outbox"));
+        }
+    }
+
+    [Theory]
     [MemberData(nameof(Kinds))]
     public async Task Erasure_reads_every_batch_of_every_database_even_without_a_table_of_kept_events(string kind)
     {

@@ -75,6 +75,15 @@ internal sealed record ServiceDatabase(Func<DbConnection> Connect)
         await transaction.CommitAsync();
     }
 
+    /// <summary>Adds events of any type in one transaction.</summary>
+    public async Task CommitEventsAsync(LessonOutbox outbox, params IEnumerable<RenderedEvent> events)
+    {
+        await using var connection = await OpenAsync();
+        await using var transaction = await connection.BeginTransactionAsync();
+        await outbox.AddEventAsync(events, transaction);
+        await transaction.CommitAsync();
+    }
+
     public async Task ExecuteAsync(string sql)
     {
         await using var connection = await OpenAsync();

@@ -1,6 +1,7 @@
 using System.Data;
 using System.Transactions;
 using Microsoft.EntityFrameworkCore;
+using Webhook.Messages;
 using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
@@ -40,6 +41,29 @@ public sealed class TransactionScopeTests(ServiceDatabases databases) : IClassFi
         Assert.Equal(
             ["before:committed:1", "before:committed:2", "inside:committed:1", "inside:committed:2", "never:committed:1", "never:committed:2"],
             await database.ReadAsync(Events));
+    }
+
+    [Theory]
+    [InlineData(ServiceDatabases.PostgreSql)]
+    [InlineData(ServiceDatabases.MariaDb)]
+    public async Task Typed_event_commits_and_rolls_back_with_the_scope(string kind)
+    {
+        var database = await databases.NewAsync(kind);
+        var outbox = new LessonOutbox(database.Connect);
+        foreach (var outcome in new[] { "committed", "rolled-back" })
+        {
+            var e = TypedEvent.Create("customer-1", outcome, "course.completed", DateTimeOffset.UtcNow);
+            await using var connection = database.Connect();
+            using var scope = new TransactionScope(TransactionScopeAsyncFlowOption.Enabled);
+            await outbox.AddEventAsync(e, connection);
+            await outbox.AddEventAsync([e], connection);
+            if (outcome == "committed")
+            {
+                scope.Complete();
+            }
+        }
+
+        Assert.Equal(["committed", "committed"], await database.ReadAsync(Events));
     }
 
     [Fact]

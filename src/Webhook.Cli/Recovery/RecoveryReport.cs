@@ -125,6 +125,12 @@ internal sealed class RecoveryReport(RecoveryInput input)
         PrintList(
             $"After the start{condition}, if an outbox is incomplete or missing, resend from ten minutes before the backup:",
             ["webhook outbox resend --database URL --since TIME"]);
+        PrintList(
+            $"After the start{condition}, if an outbox warns of a type that a customer still wants, select it and resend:",
+            [
+                "webhook subscription set ID --event-types TYPES",
+                "webhook outbox resend --database URL --since TIME --subscription ID",
+            ]);
     }
 
     private void PrintDiscardSteps()
@@ -169,7 +175,7 @@ internal sealed class RecoveryReport(RecoveryInput input)
         ("create these subscriptions with --keep-running, or their events will be rejected", Missing.Select(DescribeReasons)),
         ("check who owns these ids. See \"If an id has a new owner\" in docs/recovery.md",
             Paused.Where(id => Reasons[id].Exists(reason => reason.DoubtsOwner))),
-        ("check these subscriptions' filters with --keep-running, because a pause does not stop filtering",
+        ("check these subscriptions' filters and event types with --keep-running, because a pause does not stop filtering",
             Paused.Where(id => Reasons[id].Exists(reason => reason.DoubtsFilter))),
         ("add the learners of these events to --erase, and run this command again", NotErased),
         ("check these lines of --erase for typos, and write id: before an id with an @. They matched nothing, which is normal "

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Webhook.Cli.Transfer;
+using Webhook.Domain;
 
 namespace Webhook.Cli.Recovery;
 
@@ -51,5 +52,8 @@ internal sealed record PauseReason(string Text, bool DoubtsOwner = false, bool D
     public static PauseReason MissingSecrets(IEnumerable<string> names) => ForFields("Enter these secrets again", [.. names]);
 
     public static PauseReason ForFields(string problem, IReadOnlyList<string> fields) =>
-        new($"{problem}: {string.Join(", ", fields)}.", DoubtsFilter: fields.Contains("filter"));
+        new($"{problem}: {string.Join(", ", fields)}.", DoubtsFilter: fields.Any(SelectsEvents));
+
+    /// <summary>Whether a setting decides which events a subscription takes, even while it is paused.</summary>
+    public static bool SelectsEvents(string field) => field is "filter" or EventTypeList.Field;
 }

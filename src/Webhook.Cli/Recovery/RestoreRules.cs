@@ -199,7 +199,7 @@ internal sealed class RestoreRules(
             change is { Change: ChangeSettings, Detail: { } fields } ? $"change of {fields}" : change.Change);
         return new PauseReason(
             $"These changes may be missing, so check them: {string.Join("; ", names.Distinct())}.",
-            DoubtsFilter: changes.Exists(change => change.Fields.Contains("filter")));
+            DoubtsFilter: changes.Exists(change => change.Fields.Any(PauseReason.SelectsEvents)));
     }
 
     private bool IsInRow(AuditChange lost)

@@ -40,6 +40,19 @@ public sealed class RecoveryReportTests
         Assert.DoesNotMatch(@"\bmove", Print(AuditNames.ExportSecrets, learners: null));
     }
 
+    [Fact]
+    public void A_list_of_event_types_that_may_be_outdated_is_a_step_before_the_start()
+    {
+        var report = new RecoveryReport(new RecoveryInput(null, null, null)) { Paused = { "customer-1" } };
+        report.AddReasons("customer-1", [PauseReason.ForFields("The export may have newer values for", [EventTypeList.Field])]);
+        using var console = new CapturedConsole();
+
+        report.Print();
+
+        Assert.Matches(@"Before you start.*event types.*\s+customer-1", console.Output);
+        Assert.Matches(@"--event-types.*\s+webhook outbox resend.*--subscription", console.Output);
+    }
+
     /// <summary>The saved audit log has only <paramref name="change"/>, and the backup's last entry is nine days old.</summary>
     private static string Print(string change, ListedLearner[]? learners)
     {

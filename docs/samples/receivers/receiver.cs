@@ -18,8 +18,11 @@ app.MapPost("/", async (HttpRequest request) =>
     // If you already have the id, don't process the event again, but do store the sequence number.
     var (id, sequence) = (request.Headers["webhook-id"], request.Headers["webhook-sequence"]);
     using var json = JsonDocument.Parse(body);
-    var (user, lesson) = (json.RootElement.GetProperty("user"), json.RootElement.GetProperty("lesson"));
-    Console.WriteLine($"#{sequence} {id}: {user.GetProperty("name")} completed {lesson.GetProperty("title")}");
+    // Other event types have no lesson, and may have no user.
+    var summary = json.RootElement.TryGetProperty("lesson", out var lesson)
+        ? $"{json.RootElement.GetProperty("user").GetProperty("name")} completed {lesson.GetProperty("title")}"
+        : json.RootElement.GetProperty("type").GetString();
+    Console.WriteLine($"#{sequence} {id}: {summary}");
     return Results.NoContent();
 });
 app.Run("http://localhost:8000");

@@ -17,7 +17,9 @@ createServer(async (request, response) => {
     // Store the id, the sequence number and the event here, with await. Skip requests with a webhook-test header.
     // If you already have the id, don't process the event again, but do store the sequence number.
     const { "webhook-id": id, "webhook-sequence": sequence } = request.headers;
-    console.log(`#${sequence} ${id}: ${event.user.name} completed ${event.lesson.title}`);
+    // Other event types have no lesson, and may have no user.
+    const summary = event.lesson ? `${event.user.name} completed ${event.lesson.title}` : event.type;
+    console.log(`#${sequence} ${id}: ${summary}`);
     response.writeHead(204).end();
   } catch (error) {
     console.error(error);

@@ -25,5 +25,7 @@ set_error_handler(function ($level, $message) {
 // Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
 // If you already have the id, don't process the event again, but do store the sequence number.
 [$id, $sequence] = [$_SERVER['HTTP_WEBHOOK_ID'], $_SERVER['HTTP_WEBHOOK_SEQUENCE']];
-error_log("#$sequence $id: {$event['user']['name']} completed {$event['lesson']['title']}");
+// Other event types have no lesson, and may have no user.
+$summary = isset($event['lesson']) ? "{$event['user']['name']} completed {$event['lesson']['title']}" : $event['type'];
+error_log("#$sequence $id: $summary");
 http_response_code(204);

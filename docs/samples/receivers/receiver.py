@@ -18,7 +18,9 @@ class Receiver(BaseHTTPRequestHandler):
             # Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
             # If you already have the id, don't process the event again, but do store the sequence number.
             event_id, sequence = self.headers["webhook-id"], self.headers["webhook-sequence"]
-            print(f"#{sequence} {event_id}:", event["user"]["name"], "completed", event["lesson"]["title"], flush=True)
+            # Other event types have no lesson, and may have no user.
+            summary = f"{event['user']['name']} completed {event['lesson']['title']}" if "lesson" in event else event["type"]
+            print(f"#{sequence} {event_id}: {summary}", flush=True)
         except Exception:
             traceback.print_exc()
             return self.respond(500)

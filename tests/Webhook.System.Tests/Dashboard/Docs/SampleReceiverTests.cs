@@ -28,6 +28,7 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
         Assert.Equal("Delivered", await TestAsync(receiver, own));
         var check = await shared.Node.OkAsync(HttpMethod.Post, $"{PathOf(receiver)}/check");
         Assert.True(check.GetProperty("passed").GetBoolean() && check.GetProperty("warning").GetString() is null, check.ToString());
+        await AssertAcceptsAnotherTypeAsync(receiver);
         Assert.Equal("Delivered", await TestAsync(receiver, OtherSecret));
         Assert.Equal("Failed", await TestAsync(receiver, "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="));
     }
@@ -52,7 +53,7 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
         var portal = await shared.Node.Http.GetStringAsync(new Uri("/docs", UriKind.Relative));
         Assert.Contains(code, System.Net.WebUtility.HtmlDecode(portal), StringComparison.Ordinal);
         await using var receiver = await SampleReceiver.StartAsync(
-            file, Regex.Replace(code, @"\S.*completed.*", failure), $"WEBHOOK_SECRET={OtherSecret} {runtime} {file}");
+            file, Regex.Replace(code, @"\S.*#\W*sequence.*", failure), $"WEBHOOK_SECRET={OtherSecret} {runtime} {file}");
 
         Assert.Contains(" 500 ", await receiver.SendSampleAsync(OtherSecret), StringComparison.Ordinal);
         Assert.Contains(" 500 ", await receiver.SendSampleAsync(OtherSecret), StringComparison.Ordinal);
@@ -104,6 +105,17 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
     }
 
     private static string PathOf(SampleReceiver receiver) => $"/v1/subscriptions/receiver-{new Uri(receiver.Url).Port}";
+
+    /// <summary>The event has neither a lesson nor a user.</summary>
+    private async Task AssertAcceptsAnotherTypeAsync(SampleReceiver receiver)
+    {
+        var path = PathOf(receiver);
+        await shared.Node.OkAsync(HttpMethod.Put, path, """{"event_types":["lesson.completed","course.published"]}""");
+        await shared.Node.OkAsync(
+            HttpMethod.Post, $"{path}/events", """{"type":"course.published","timestamp":"2026-03-01T09:30:00Z"}""", "typed");
+        await Eventually.TrueAsync(
+            () => receiver.Printed.Contains("#1 typed: course.published", StringComparison.Ordinal), () => receiver.Printed);
+    }
 
     private async Task<string?> TestAsync(SampleReceiver receiver, string secret)
     {

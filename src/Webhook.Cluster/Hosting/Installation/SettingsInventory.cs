@@ -15,14 +15,15 @@ internal static class SettingsInventory
     private static readonly string[] Prefixes =
         ["Webhook:", "Kestrel:", "Logging:", "AllowedHosts", "OTEL_", "DOTNET_", "ASPNETCORE_", "PG", "SSL_CERT_"];
 
-    /// <summary>The full paths of the settings' own files and folder, and of every file that a setting names.</summary>
+    /// <summary>The full paths of the settings' own files and folder, of every file that they name, and of the catalog.</summary>
     public static IEnumerable<string> Paths(ConfigurationManager configuration)
     {
         var sources = SettingsFiles.LoadedPaths(configuration).ToList();
         var named = Settings(configuration).Select(setting => setting.Value)
             .Concat(ConnectionStrings.ReadValues(configuration["Webhook:Persistence:ConnectionString"]).Values)
             .Select(FindFile).OfType<string>();
-        return sources.Concat(sources.Where(Directory.Exists).SelectMany(Directory.GetFiles)).Concat(named).Distinct();
+        return sources.Concat(sources.Where(Directory.Exists).SelectMany(Directory.GetFiles)).Concat(named)
+            .Concat(CatalogPaths(configuration)).Distinct();
     }
 
     /// <summary>A hash of what a node reads only at startup. That leaves out the database and HTTPS certificates.</summary>
@@ -62,6 +63,20 @@ internal static class SettingsInventory
         configuration.AsEnumerable()
             .Where(setting => Prefixes.Any(prefix => setting.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
             .OrderBy(setting => setting.Key, StringComparer.OrdinalIgnoreCase);
+
+    private static IEnumerable<string> CatalogPaths(IConfiguration configuration)
+    {
+        var folder = HomePath.Expand(configuration[$"Webhook:{nameof(WebhookOptions.EventTypesPath)}"]?.Trim() ?? "");
+        if (!Directory.Exists(folder))
+        {
+            return [];
+        }
+
+        // Other files stay closed, in case the folder also has private keys.
+        folder = Path.GetFullPath(folder);
+        return Directory.GetFiles(folder).Where(file => Path.GetExtension(file).ToUpperInvariant() is ".JSON" or ".TXT")
+            .Prepend(folder);
+    }
 
     private static string? FindFile(string? value)
     {

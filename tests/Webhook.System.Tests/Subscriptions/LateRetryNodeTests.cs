@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using System.Text.Json;
 using Akka.Actor;
@@ -54,19 +55,24 @@ public sealed class LateRetryNodeTests(SharedPostgres postgres) : IDisposable, I
     }
 
     [Fact]
-    public async Task After_an_outage_of_the_cluster_each_sweep_starts_at_most_1000_late_retries()
+    public async Task After_an_outage_of_the_cluster_each_sweep_starts_at_most_1000_late_retries_and_100_a_second()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
         await SuspendAsync(endpoint, [.. Enumerable.Range(0, 1_020).Select(i => $"customer-{i}")]);
         var clock = new LaterClock(TimeSpan.FromDays(1));
         await using var node = await ApiNode.StartAsync(_folder, clock.AddTo, Settings);
 
-        await SweepAsync(node, clock);
-        await AwaitPassivationAsync(node, endpoint, posts: 1_020 + 1_000);
-        Assert.Equal(1_020 + 1_000, endpoint.All.Count);
+        while (endpoint.All.Count is < 2 * 1_020 and var before)
+        {
+            var start = Stopwatch.GetTimestamp();
+            await SweepAsync(node, clock);
+            var seconds = Stopwatch.GetElapsedTime(start).TotalSeconds;
+            await AwaitPassivationAsync(node, endpoint, posts: before + 1);
 
-        await SweepAsync(node, clock);
-        await AwaitPassivationAsync(node, endpoint, posts: 2 * 1_020);
+            // Timers can fire slightly early.
+            Assert.InRange(endpoint.All.Count - before, 1, Math.Min(1_000, 120 * seconds));
+        }
+
         Assert.All(endpoint.All.CountBy(post => post.Subscription), posts => Assert.Equal(2, posts.Value));
     }
 

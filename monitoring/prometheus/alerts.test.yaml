@@ -91,7 +91,7 @@ tests:
         alertname: WebhookSubscriptionsSuspended
         exp_alerts:
           - exp_labels: { severity: info }
-            exp_annotations: { summary: 'Failing subscriptions: 2. Either every retry has failed, or their retries are waiting for memory.', runbook: docs/monitoring.md#webhooksubscriptionssuspended }
+            exp_annotations: { summary: 'Failing subscriptions: 2. Either their regular retries have failed, or those retries are waiting for memory.', runbook: docs/monitoring.md#webhooksubscriptionssuspended }
 
   - interval: 1m
     input_series:

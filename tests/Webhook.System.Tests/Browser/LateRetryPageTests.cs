@@ -27,6 +27,8 @@ public sealed class LateRetryPageTests(Chromium chromium) : IClassFixture<Chromi
         await window.SaysAsync(card);
         await window.AssertAccessibleAsync();
 
+        // At this width, the Next attempt column is hidden.
+        await window.Page.SetViewportSizeAsync(1280, 800);
         await window.GoAsync("/subscriptions");
         await window.SaysAsync(list);
         await window.AssertAccessibleAsync();

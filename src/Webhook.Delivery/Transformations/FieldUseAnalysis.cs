@@ -31,8 +31,18 @@ internal sealed class FieldUseAnalysis
     public static bool IsLessonField(string name) => name != User && Shape.Event.Fields!.ContainsKey(name);
 
     /// <summary>A value that is made of all <paramref name="parts"/>.</summary>
-    private static Value Combine(Value[] parts) => new(
-        parts.Aggregate(0UL, (depths, part) => depths | part.EventDepths), IsType: false, parts.Any(part => part.CarriesType));
+    private static Value Combine(ReadOnlySpan<Value> parts)
+    {
+        var depths = 0UL;
+        var carriesType = false;
+        foreach (var part in parts)
+        {
+            depths |= part.EventDepths;
+            carriesType |= part.CarriesType;
+        }
+
+        return new Value(depths, IsType: false, carriesType);
+    }
 
     private static Value Merge(Value[] objects)
     {

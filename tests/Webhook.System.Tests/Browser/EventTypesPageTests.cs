@@ -38,7 +38,7 @@ public sealed class EventTypesPageTests(CatalogNode platform, Chromium chromium)
         await OpenAsync(id, new { filter = Passed, transformation = "{title: lesson.title}" });
         await _window.SaysAsync(CatalogNode.Markup);
         await Box(Course).CheckAsync();
-        await _window.SaysAsync("gains a first field");
+        await Expect(_window.Text("gains a first field")).ToBeInViewportAsync();
         await Button("Save").ClickAsync();
         await _window.SaysAsync("Not saved");
         await Box("Filter only lessons, and send all events of other types").CheckAsync();

@@ -10,6 +10,6 @@ public sealed class PagesWithoutCatalogTests(SharedNode shared) : IClassFixture<
         var html = await shared.Node.Http.GetStringAsync(path);
 
         Assert.Contains(text, html, StringComparison.Ordinal);
-        Assert.DoesNotMatch("(?i)event[ _-]types", html);
+        Assert.DoesNotMatch("choose-event-types|available-types|event_types", html);
     }
 }

@@ -1,6 +1,7 @@
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Delivery.Transformations;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Tests.Delivery.Transformations;
 
@@ -17,6 +18,17 @@ public sealed class ExpressionChecksTests
     [Fact]
     [SystemTest]
     public Task Any_of_many_more_expressions_takes_bounded_work() => CheckAsync(Enumerable.Range(40, 600));
+
+    [Fact]
+    public async Task Merging_a_large_object_many_times_is_analyzed_with_bounded_work()
+    {
+        var fields = string.Join(',', Enumerable.Range(0, 280).Select(number => $"k{number}:@"));
+        var expression = $"{{{fields}}} | merge({string.Join(',', Enumerable.Repeat('@', 1_000))}).k7.score";
+
+        var use = await BoundedWork.RunAsync("merge", maxMegabytes: 30, () => FieldUseAnalysis.Analyze(expression));
+
+        Assert.Equal(FieldUse.ReadsLesson, use);
+    }
 
     [Theory]
     [InlineData("{text: user.name + ' completed ' + lesson.title}")]
@@ -51,6 +63,7 @@ public sealed class ExpressionChecksTests
             var transformation = SettingsChange.None with { Transformation = expression };
 
             await BoundedWork.RunAsync(name, maxMegabytes: 12, () => PayloadFilter.Evaluate(expression, payload));
+            await BoundedWork.RunAsync(name, maxMegabytes: 12, () => FieldUseAnalysis.Analyze(expression));
             await BoundedWork.RunAsync(name, maxMegabytes: 30, () => Save(filter));
             await BoundedWork.RunAsync(name, maxMegabytes: 400, () => Save(transformation));
             await BoundedWork.RunAsync(name, maxMegabytes: 300, () => Preview(expression, payload));

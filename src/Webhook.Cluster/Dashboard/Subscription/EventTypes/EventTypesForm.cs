@@ -66,6 +66,22 @@ internal sealed class EventTypesForm(SubscriptionView view, IReadOnlyList<Catalo
     public bool ShowsTransformation =>
         IsTransformationEdited || TransformationMismatch is not null || (AddsTypes && _stored.Transformation is not null);
 
+    /// <summary>Points to an expression that does not fit the list, and is still unchanged; otherwise null.</summary>
+    public string? RemainingStep
+    {
+        get
+        {
+            if (FilterMismatch is not null && !IsFilterEdited && !(CorrectsFilter && FilterCorrection is not null))
+            {
+                return "Change the filter together with the event types. See Filter, below the list.";
+            }
+
+            return TransformationMismatch is not null && !IsTransformationEdited
+                ? "Change the transformation together with the event types. See Transformation, below the list."
+                : null;
+        }
+    }
+
     public SettingsChange Change
     {
         get
@@ -124,8 +140,8 @@ internal sealed class EventTypesForm(SubscriptionView view, IReadOnlyList<Catalo
 
         if (_stored.EventTypes is null && List is not null && IsTicked(EventType.Lesson))
         {
-            yield return $"Each lesson gains a first field, \"type\": \"{EventType.Lesson}\". Your endpoint must check type "
-                + "before it reads lesson.";
+            yield return $"Each lesson gains a first field, \"type\": \"{EventType.Lesson}\". Your endpoint must check that "
+                + "field, because other types have no lesson.";
         }
 
         if (_stored.EventTypes is not null && List is null)

@@ -307,7 +307,7 @@ public class LateRetryTests
         Assert.True(subscription.MayPassivate && subscription.Machine.IsIdle(subscription.Now));
         Assert.Equal(subscription.View.NextDueAt, subscription.ListRows[^1].DueAt);
 
-        subscription.Pass(subscription.View.NextDueAt!.Value - subscription.Now - TimeSpan.FromSeconds(5));
+        subscription.Pass(subscription.View.NextDueAt!.Value - subscription.Now - TimeSpan.FromSeconds(0.5));
         Assert.False(subscription.Machine.IsIdle(subscription.Now));
     }
 

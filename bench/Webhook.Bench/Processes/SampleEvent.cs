@@ -2,9 +2,11 @@ using Webhook.Messages;
 
 namespace Webhook.Bench.Processes;
 
-/// <summary>The event that all scenarios send; its payload has about 600 bytes.</summary>
+/// <summary>The events that the scenarios send. Each payload has about 600 bytes.</summary>
 internal static class SampleEvent
 {
+    public const string Type = "course.completed";
+
     /// <summary>Events of one learner keep their order, so they would never be sent at the same time.</summary>
     private const int Learners = 1_000;
 
@@ -18,7 +20,7 @@ internal static class SampleEvent
     public static LessonCompleted Of(string subscription, long number) => new(
         subscription,
         EventIds.Of(number),
-        new User($"{number % Learners}", "Sample Sampleson", "sample@example.com") { ExtUid = "1234567890", CustomFields = Fields },
+        UserOf(number),
         new Lesson("1000", "A Sample Lesson") { RetakeScore = 85 },
         Completed)
     {
@@ -27,4 +29,21 @@ internal static class SampleEvent
         AssignedAt = Completed.AddSeconds(-6),
         ReportCardUrl = "https://example.com/report_cards/1",
     };
+
+    public static RenderedEvent Typed(string subscription, long number) => TypedEvent.Create(
+        subscription,
+        EventIds.Of(number),
+        Type,
+        Completed,
+        UserOf(number),
+        new
+        {
+            Course = new { Id = "1000", Title = "A Sample Course", PassScore = 85 },
+            ScorePercent = 100.0m,
+            StartedAt = Completed.AddSeconds(-2),
+            CertificateUrl = "https://example.com/certificates/1",
+        });
+
+    private static User UserOf(long number) =>
+        new($"{number % Learners}", "Sample Sampleson", "sample@example.com") { ExtUid = "1234567890", CustomFields = Fields };
 }

@@ -33,9 +33,17 @@ internal sealed record SendOrder(
 {
     public Transport Transport { get; init; }
 
+    /// <summary>Whether to send typed events instead of lessons.</summary>
+    public bool IsTyped { get; init; }
+
+    /// <summary>How many of ten events are typed, for customers without a list.</summary>
+    public int UnselectedOfTen { get; init; }
+
     /// <summary>The events' numbers.</summary>
     [JsonIgnore]
     public IEnumerable<long> Numbers => Enumerable.Range(0, (int)Count).Select(i => First + i);
+
+    public bool IsUnselected(long number) => number % 10 < UnselectedOfTen;
 
     /// <summary>When an event of a paced load is due, counted from the start of the load.</summary>
     public TimeSpan PlannedTime(long number) => TimeSpan.FromSeconds((number - First) / PerSecond);
@@ -159,14 +167,22 @@ internal static class SenderRole
         public async Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default) =>
             Note(EventIds.Number(rendered.EventId)!.Value, await sender.SendAsync(rendered, cancellation));
 
-        private Task<Receipt> SendAsync(long number) => order.Transport == Transport.HttpSingle ? PostAsync(number) : SendAsync(LessonOf(number));
+        private Task<Receipt> SendAsync(long number)
+        {
+            if (order.Transport == Transport.HttpSingle)
+            {
+                return PostAsync(number);
+            }
+
+            return TypedOf(number) is { } typed ? SendAsync(typed) : SendAsync(LessonOf(number));
+        }
 
         private async Task<Receipt> PostAsync(long number)
         {
-            var lesson = LessonOf(number);
+            var lesson = TypedOf(number) ?? LessonPayload.ToRendered(LessonOf(number));
             using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/subscriptions/{lesson.SubscriptionId}/events")
             {
-                Content = new ByteArrayContent(LessonPayload.Render(lesson)) { Headers = { ContentType = new("application/json") } },
+                Content = new ReadOnlyMemoryContent(lesson.Payload) { Headers = { ContentType = new("application/json") } },
                 Headers = { { "Idempotency-Key", lesson.EventId } },
             };
             using var response = await http.SendAsync(request);
@@ -182,6 +198,10 @@ internal static class SenderRole
                     ? new Accepted(lesson.SubscriptionId, lesson.EventId)
                     : new Rejected(lesson.SubscriptionId, lesson.EventId, RejectReason.Overloaded, null, $"HTTP {response.StatusCode}"));
         }
+
+        private RenderedEvent? TypedOf(long number) => order.IsTyped || order.IsUnselected(number)
+            ? SampleEvent.Typed(EventIds.Subscription(number % order.Subscriptions), number)
+            : null;
 
         private LessonCompleted LessonOf(long number)
         {

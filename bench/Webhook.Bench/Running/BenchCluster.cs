@@ -83,6 +83,8 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>When the sender had each event's receipt.</summary>
     public TimesFile Receipts { get; }
 
+    private bool HasTypes { get; init; }
+
     private string SqliteFolder => Path.Combine(_folder, "data");
 
     private string ArrivalsPath => Path.Combine(_folder, "arrivals");
@@ -95,7 +97,11 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     public static async Task<BenchCluster> StartAsync(BenchSettings settings, Scenario scenario, CancellationToken cancellation)
     {
-        var cluster = new BenchCluster { Customer = settings.Customers[0] };
+        var cluster = new BenchCluster
+        {
+            Customer = settings.Customers[0],
+            HasTypes = settings.Customers.Any(kind => kind is CustomerKind.Listed or CustomerKind.Typed),
+        };
         try
         {
             await cluster.StartProcessesAsync(settings, scenario, cancellation);
@@ -174,7 +180,7 @@ internal sealed class BenchCluster : IAsyncDisposable
         var options = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellation };
         return Parallel.ForAsync(first, first + count, options, async (number, _) =>
         {
-            var body = CustomerSettings.ToPutBody(SettingsOf(number, url) with { MaxInFlight = maxInFlight });
+            var body = CustomerSettings.ToPutBody(SettingsOf(number, url) with { MaxInFlight = maxInFlight }, HasTypes);
             await _nodes[(int)(number % _nodes.Count)].PutSubscriptionAsync(EventIds.Subscription(number), body);
         });
     }

@@ -1,6 +1,8 @@
 using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Webhook.Bench.Processes;
 using Webhook.Domain;
 
@@ -24,6 +26,12 @@ internal enum CustomerKind
 
     /// <summary>A typical customer with a transformation, and a filter that passes every event.</summary>
     Expressions,
+
+    /// <summary>A typical customer with a list of two event types, who is sent lessons.</summary>
+    Listed,
+
+    /// <summary>The same customer, who is sent events of the other type.</summary>
+    Typed,
 }
 
 /// <summary>The settings of each kind of customer.</summary>
@@ -60,12 +68,26 @@ internal static class CustomerSettings
                     .With("X-Environment", new Secret("production")),
             },
             CustomerKind.Expressions => typical with { Filter = Filter, Transformation = Transformation },
+            CustomerKind.Listed or CustomerKind.Typed => typical with { EventTypes = $"{SampleEvent.Type} lesson.completed" },
             _ => typical,
         };
     }
 
     /// <summary>The body includes its nulls, so that the PUT removes the settings of another kind.</summary>
-    public static object ToPutBody(SubscriptionSettings settings) => new
+    /// <param name="settings">The settings to save.</param>
+    /// <param name="hasTypes">Whether the run uses event types. A node of 0.21.0 rejects that field.</param>
+    public static JsonNode ToPutBody(SubscriptionSettings settings, bool hasTypes)
+    {
+        var body = JsonSerializer.SerializeToNode(ToFields(settings))!;
+        if (hasTypes)
+        {
+            body["event_types"] = settings.EventTypes;
+        }
+
+        return body;
+    }
+
+    private static object ToFields(SubscriptionSettings settings) => new
     {
         callback_url = settings.CallbackUrl,
         max_in_flight = settings.MaxInFlight,

@@ -25,6 +25,7 @@ internal static class AllScenarios
         new Distant(),
         new Latency(),
         new Unknown(),
+        new Unselected(),
         new FromOutbox(),
         new FromRelay(),
         new WaitingRows(),

@@ -96,13 +96,22 @@ internal sealed class ChaosRun(ChaosSettings settings)
             await fleet.CreateSubscriptionAsync(id, endpoints.UrlOf(id), cancellation);
         }
 
+        // Another build may predate event types. The second sender's subscriptions have no list.
+        var hasTypes = settings.Program is null;
+        SentTypes[] types = hasTypes ? [SentTypes.All, SentTypes.Unselected] : [SentTypes.None, SentTypes.None];
+        foreach (var id in _subscriptions.Where((_, s) => types[s % Senders] == SentTypes.All))
+        {
+            await fleet.SelectTypesAsync(id, cancellation);
+        }
+
         await using var direct = new DirectSender(fleet.Nodes.Select(n => n.ContactPoint), host, Path.Combine(folder, "sender-direct"));
         var senders = Enumerable.Range(0, Senders).Select(i => SenderProcess.Start(
             fleet.Nodes.Select(n => n.ContactPoint),
             _subscriptions.Where((_, s) => s % Senders == i),
             host,
             Path.Combine(folder, $"sender-{i}"),
-            settings.Every)).ToList();
+            settings.Every,
+            types[i])).ToList();
         try
         {
             await Eventually.TrueAsync(
@@ -121,7 +130,7 @@ internal sealed class ChaosRun(ChaosSettings settings)
             var untouched = new UntouchedSubscriptions(fleet, endpoints);
             var injector = new FaultInjector(
                 fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), outboxes,
-                new OperatorChanges(fleet, database, endpoints), _progress);
+                new OperatorChanges(fleet, database, endpoints, hasTypes), _progress);
             await using var readiness = new ReadinessMonitor(fleet, database);
             var faults = await new FaultLoop(settings, kinds, injector, _progress).RunAsync(cancellation);
             var drain = await new FinalDrain(fleet, endpoints, senders, direct, all, _progress).RunAsync(cancellation);

@@ -9,6 +9,14 @@ namespace Webhook.Chaos.Endpoints;
 /// <summary>Checks a request's payload, <c>Authorization</c> value and signature, independently of the product's code.</summary>
 internal static class PostIntegrityCheck
 {
+    /// <summary>The type that subscriptions with a list select besides lessons.</summary>
+    public const string SelectedType = "course.completed";
+
+    /// <summary>A type that no subscription selects, so that its arrival counts as a wrong payload.</summary>
+    public const string UnselectedType = "course.assigned";
+
+    public static readonly string[] EventTypes = [SelectedType, "lesson.completed"];
+
     public static string AuthorizationOf(string subscription) => $"Bearer key of {subscription}";
 
     public static string SecretOf(string subscription) => $"whsec_{Convert.ToBase64String(KeyOf(subscription))}";
@@ -16,6 +24,10 @@ internal static class PostIntegrityCheck
     /// <summary>Creates an event whose payload contains its subscription id and event id.</summary>
     public static LessonCompleted CreateLesson(string subscription, string eventId, DateTimeOffset completedAt) =>
         new(subscription, eventId, new User("1", "Sample Sampleson", "sample@example.com"), new Lesson(eventId, subscription), completedAt);
+
+    /// <inheritdoc cref="CreateLesson"/>
+    public static RenderedEvent CreateTyped(string subscription, string eventId, string type, DateTimeOffset at) =>
+        TypedEvent.Create(subscription, eventId, type, at, data: new { Id = eventId, Title = subscription });
 
     /// <summary>Describes what is wrong with a request; null if it is intact.</summary>
     /// <param name="subscription">The subscription whose endpoint received the request.</param>
@@ -45,7 +57,8 @@ internal static class PostIntegrityCheck
         try
         {
             using var document = JsonDocument.Parse(body);
-            var lesson = document.RootElement.GetProperty("lesson");
+            var isTyped = document.RootElement.TryGetProperty("type", out var type) && type.ValueEquals(SelectedType);
+            var lesson = document.RootElement.GetProperty(isTyped ? "data" : "lesson");
             return lesson.GetProperty("id").GetString() == eventId && lesson.GetProperty("title").GetString() == subscription;
         }
         catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)

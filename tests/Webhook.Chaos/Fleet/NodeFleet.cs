@@ -59,6 +59,14 @@ internal sealed class NodeFleet : IAsyncDisposable
         $"subscription {id} is created",
         cancellation);
 
+    public Task SelectTypesAsync(string id, CancellationToken cancellation) => RequestAsync(
+        () => new HttpRequestMessage(HttpMethod.Put, $"/v1/subscriptions/{id}")
+        {
+            Content = JsonContent.Create(new { event_types = PostIntegrityCheck.EventTypes }),
+        },
+        $"subscription {id} has a list of event types",
+        cancellation);
+
     public async Task CreatePausedSubscriptionAsync(string id, string url, CancellationToken cancellation)
     {
         var (path, goal) = ($"/v1/subscriptions/{id}", $"subscription {id} is created and paused");

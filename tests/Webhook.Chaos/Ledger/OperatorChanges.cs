@@ -8,9 +8,9 @@ namespace Webhook.Chaos.Ledger;
 
 /// <summary>
 /// What people do while the database fails over. Through each node, an operator revokes a customer's links, erases a learner,
-/// changes the URL and cancels. The subscriptions are paused, so their endpoints get no request.
+/// changes the URL and the event types, and cancels. The subscriptions are paused, so their endpoints get no request.
 /// </summary>
-internal sealed class OperatorChanges(NodeFleet fleet, DatabasePair database, MisbehavingEndpoints endpoints)
+internal sealed class OperatorChanges(NodeFleet fleet, DatabasePair database, MisbehavingEndpoints endpoints, bool hasTypes)
 {
     private const string Revoke = "revoke links";
     private const string Erase = "erase a learner";
@@ -109,6 +109,8 @@ internal sealed class OperatorChanges(NodeFleet fleet, DatabasePair database, Mi
         {
             Revoke => (HttpMethod.Delete, $"{path}/links", null),
             Erase => (HttpMethod.Post, "/v1/erasures", CreateErasure(customer, isDryRun: false)),
+            ChangeUrl when hasTypes =>
+                (HttpMethod.Put, path, new { callback_url = NewUrlOf(customer), event_types = PostIntegrityCheck.EventTypes }),
             ChangeUrl => (HttpMethod.Put, path, new { callback_url = NewUrlOf(customer) }),
             _ => (HttpMethod.Delete, path, null),
         };
@@ -130,7 +132,9 @@ internal sealed class OperatorChanges(NodeFleet fleet, DatabasePair database, Mi
             default:
                 var (field, value) = change.Name == Cancel ? ("phase", "Cancelled") : ("callback_url", NewUrlOf(customer));
                 var view = await fleet.TryGetAsync($"/v1/subscriptions/{customer.Id}", cancellation);
-                return view?.GetProperty(field).GetString() == value;
+                var needsList = hasTypes && change.Name == ChangeUrl;
+                return view?.GetProperty(field).GetString() == value
+                    && (!needsList || view?.TryGetProperty("event_types", out _) == true);
         }
     }
 

@@ -7,6 +7,9 @@ namespace Webhook.Chaos.Ledger;
 /// <summary>Wraps the real sender, and writes each receipt to the ledger.</summary>
 internal sealed class RecordingSender(LessonEventSender inner, TextWriter ledger) : ILessonEventSender, ICheckpointClient
 {
+    /// <summary>Starts the ids of events of an unselected type, which the ledger leaves out.</summary>
+    public const string UnselectedPrefix = "unselected-";
+
     private readonly ConcurrentDictionary<string, long> _lastReceipts = new(StringComparer.Ordinal);
 
     /// <summary>The number of the subscription's event that last got a receipt.</summary>
@@ -16,7 +19,9 @@ internal sealed class RecordingSender(LessonEventSender inner, TextWriter ledger
         RecordAsync(lesson.SubscriptionId, lesson.EventId, () => inner.SendAsync(lesson, cancellation));
 
     public Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default) =>
-        RecordAsync(rendered.SubscriptionId, rendered.EventId, () => inner.SendAsync(rendered, cancellation));
+        rendered.EventId.StartsWith(UnselectedPrefix, StringComparison.Ordinal)
+            ? inner.SendAsync(rendered, cancellation)
+            : RecordAsync(rendered.SubscriptionId, rendered.EventId, () => inner.SendAsync(rendered, cancellation));
 
     public Task<CheckpointState> ReadCheckpointAsync(string outboxId, CancellationToken cancellation) => inner.ReadCheckpointAsync(outboxId, cancellation);
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Data;
+using System.Data.Common;
 using System.Diagnostics;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
@@ -10,6 +11,18 @@ using Webhook.Messages;
 using Webhook.Outbox;
 
 namespace Webhook.Chaos.Ledger;
+
+/// <summary>What a sender commits besides lessons.</summary>
+internal enum SentTypes
+{
+    None,
+
+    /// <summary>Every tenth event is followed by one of a type that nobody has selected.</summary>
+    Unselected,
+
+    /// <summary>In addition, every third event has the selected type. The sender's subscriptions need a list.</summary>
+    All,
+}
 
 /// <summary>
 /// A service that commits lessons to its outbox at a steady rate, even while the cluster is down. When its standard input ends,
@@ -33,17 +46,23 @@ internal static class SenderCommand
         var host = new Option<string>("--host") { Required = true };
         var folder = new Option<string>("--folder") { Required = true };
         var every = new Option<int>("--every-ms") { Required = true };
-        var command = new Command(Name, "Runs one of a chaos run's senders") { contacts, subscriptions, host, folder, every };
+        var types = new Option<SentTypes>("--types") { Required = true };
+        var command = new Command(Name, "Runs one of a chaos run's senders")
+        {
+            contacts, subscriptions, host, folder, every, types,
+        };
         command.Hidden = true;
         command.SetAction((parsed, _) => RunAsync(
             new LessonEventSenderOptions { ContactPoints = parsed.GetRequiredValue(contacts), HostName = parsed.GetRequiredValue(host) },
             parsed.GetRequiredValue(subscriptions),
             parsed.GetRequiredValue(folder),
-            TimeSpan.FromMilliseconds(parsed.GetRequiredValue(every))));
+            TimeSpan.FromMilliseconds(parsed.GetRequiredValue(every)),
+            parsed.GetRequiredValue(types)));
         return command;
     }
 
-    private static async Task<int> RunAsync(LessonEventSenderOptions cluster, string[] subscriptions, string folder, TimeSpan every)
+    private static async Task<int> RunAsync(
+        LessonEventSenderOptions cluster, string[] subscriptions, string folder, TimeSpan every, SentTypes types)
     {
         await using var ledger = TextWriter.Synchronized(new StreamWriter(Path.Combine(folder, LedgerFile)) { AutoFlush = true });
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -62,7 +81,8 @@ internal static class SenderCommand
         await connection.OpenAsync();
         using var stop = new CancellationTokenSource();
         var sender = service.Services.GetRequiredService<RecordingSender>();
-        var committing = Task.Run(() => CommitLessonsAsync(outbox, sender, connection, ledger, subscriptions, every, stop.Token));
+        var committing = Task.Run(
+            () => CommitLessonsAsync(outbox, sender, connection, ledger, subscriptions, every, types, stop.Token));
         await Console.In.ReadToEndAsync();
         await stop.CancelAsync();
         await committing;
@@ -74,7 +94,7 @@ internal static class SenderCommand
     /// <summary>Serves the subscriptions in turn. After the stop, each gets one more event, because only new data ends a suspension.</summary>
     private static async Task CommitLessonsAsync(
         LessonOutbox outbox, RecordingSender sender, SqliteConnection connection, TextWriter ledger, string[] subscriptions,
-        TimeSpan every, CancellationToken stop)
+        TimeSpan every, SentTypes types, CancellationToken stop)
     {
         var watch = Stopwatch.StartNew();
         var numbers = new long[subscriptions.Length];
@@ -90,12 +110,36 @@ internal static class SenderCommand
                     continue;
                 }
 
-                var eventId = LedgerEntry.IdOf(numbers[i]++);
+                var number = numbers[i]++;
+                var eventId = LedgerEntry.IdOf(number);
                 await using var transaction = await connection.BeginTransactionAsync(CancellationToken.None);
-                await outbox.AddAsync(PostIntegrityCheck.CreateLesson(subscription, eventId, DateTimeOffset.UtcNow), transaction, CancellationToken.None);
+                await AddAsync(outbox, transaction, subscription, number, types);
                 await transaction.CommitAsync(CancellationToken.None);
                 ledger.WriteLine(new LedgerEntry(DateTimeOffset.UtcNow, subscription, eventId, LedgerEntry.Committed, TimeSpan.Zero).ToLine());
             }
+        }
+    }
+
+    private static async Task AddAsync(
+        LessonOutbox outbox, DbTransaction transaction, string subscription, long number, SentTypes types)
+    {
+        var eventId = LedgerEntry.IdOf(number);
+        var now = DateTimeOffset.UtcNow;
+        if (types == SentTypes.All && number % 3 == 1)
+        {
+            var typed = PostIntegrityCheck.CreateTyped(subscription, eventId, PostIntegrityCheck.SelectedType, now);
+            await outbox.AddEventAsync(typed, transaction);
+        }
+        else
+        {
+            await outbox.AddAsync(PostIntegrityCheck.CreateLesson(subscription, eventId, now), transaction);
+        }
+
+        if (types != SentTypes.None && number % 10 == 9)
+        {
+            var id = $"{RecordingSender.UnselectedPrefix}{number}";
+            var unselected = PostIntegrityCheck.CreateTyped(subscription, id, PostIntegrityCheck.UnselectedType, now);
+            await outbox.AddEventAsync(unselected, transaction);
         }
     }
 

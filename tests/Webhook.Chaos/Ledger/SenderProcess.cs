@@ -18,13 +18,16 @@ internal sealed class SenderProcess : IDisposable
         process.BeginOutputReadLine();
     }
 
-    public static SenderProcess Start(IEnumerable<string> contacts, IEnumerable<string> subscriptions, IPAddress host, string folder, TimeSpan every)
+    public static SenderProcess Start(
+        IEnumerable<string> contacts, IEnumerable<string> subscriptions, IPAddress host, string folder, TimeSpan every,
+        SentTypes types)
     {
         Directory.CreateDirectory(folder);
         string[] arguments =
         [
             typeof(SenderProcess).Assembly.Location, SenderCommand.Name, "--host", $"{host}", "--folder", folder,
-            "--every-ms", $"{every.TotalMilliseconds:0}", "--contact", .. contacts, "--subscription", .. subscriptions,
+            "--types", $"{types}", "--every-ms", $"{every.TotalMilliseconds:0}", "--contact", .. contacts,
+            "--subscription", .. subscriptions,
         ];
         return new SenderProcess(
             Process.Start(

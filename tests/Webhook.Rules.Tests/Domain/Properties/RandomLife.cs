@@ -32,9 +32,10 @@ internal sealed class RandomLife
 
     private readonly bool _jumps;
     private readonly Rules _rules;
+    private readonly RandomTypes? _types;
     private int _accepted;
 
-    public RandomLife(int width, int retries, bool jumps, bool waits, bool hasLateRetries = false)
+    public RandomLife(int width, int retries, bool jumps, bool waits, bool hasLateRetries = false, bool hasTypes = false)
     {
         _jumps = jumps;
         Subscription = TestSubscription.Active(
@@ -47,6 +48,7 @@ internal sealed class RandomLife
                 Retention = TimeSpan.FromHours(1)
             });
         _rules = new Rules(Subscription) { WasWide = width > 1 };
+        _types = hasTypes ? new RandomTypes(Subscription) : null;
         Subscription.Watch = _rules.OnStarting;
         Subscription.Operators = Take;
     }
@@ -69,6 +71,7 @@ internal sealed class RandomLife
         {
             Do(step);
             _rules.Check();
+            _types?.Check();
             CheckListedProblems();
         }
     }
@@ -136,6 +139,12 @@ internal sealed class RandomLife
         var number = step.Number;
         switch (step.Kind)
         {
+            case < 5 when _types is not null:
+                _types.ChangeList(number);
+                break;
+            case < 22 when _types is not null:
+                _types.Send(number % 5 == 0 ? number % (_accepted + 1) : ++_accepted);
+                break;
             case < 22:
                 Subscription.Accept($"e{(number % 5 == 0 ? number % (_accepted + 1) : ++_accepted)}");
                 break;

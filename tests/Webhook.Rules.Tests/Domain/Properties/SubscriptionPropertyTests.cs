@@ -29,6 +29,14 @@ public class SubscriptionPropertyTests
     public void All_rules_hold_with_late_retries(bool jumps) => Sample(Gen.Int[1, 4], jumps, times: 500, hasLateRetries: true);
 
     [Fact]
+    public void All_rules_hold_with_event_types_in_a_small_sample() =>
+        Sample(Gen.Int[1, 3], jumps: false, times: 30, hasTypes: true);
+
+    [Fact]
+    [SystemTest]
+    public void All_rules_hold_with_event_types() => Sample(Gen.Int[1, 4], jumps: false, times: 500, hasTypes: true);
+
+    [Fact]
     [SystemTest]
     public void All_rules_hold_without_concurrency() => Sample(Gen.Const(1), jumps: false, times: 500);
 
@@ -61,11 +69,11 @@ public class SubscriptionPropertyTests
         });
     }
 
-    private static void Sample(Gen<int> width, bool jumps, int times, bool hasLateRetries = false) =>
+    private static void Sample(Gen<int> width, bool jumps, int times, bool hasLateRetries = false, bool hasTypes = false) =>
         Gen.Select(width, Gen.Int[0, 3], Gen.Bool, Steps).Seeded().Sample(
             (inFlight, retries, waits, steps) =>
             {
-                var life = new RandomLife(inFlight, retries, jumps, waits, hasLateRetries);
+                var life = new RandomLife(inFlight, retries, jumps, waits, hasLateRetries, hasTypes);
                 if (hasLateRetries)
                 {
                     life.Suspend();

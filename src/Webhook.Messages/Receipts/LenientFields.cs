@@ -52,10 +52,14 @@ internal static class LenientFields
         return (first, second);
     }
 
-    /// <summary>Reads the top-level <c>type</c>. Null if that fails, or if the payload has a <c>lesson</c>.</summary>
+    /// <summary>
+    /// Reads the top-level <c>type</c>. Null if the payload counts as a lesson. Empty if it has <c>data</c>, but cannot be read
+    /// as far as its type.
+    /// </summary>
     public static string? ReadType(ReadOnlyMemory<byte> payload)
     {
         string? type = null;
+        var (hasLesson, hasCompletion, hasTimestamp, hasData) = (false, false, false, false);
         try
         {
             // Read all of an oversized payload, because sorted keys put the type after the data.
@@ -67,20 +71,22 @@ internal static class LenientFields
                     continue;
                 }
 
-                if (Ascii.EqualsIgnoreCase(NameAt(reader), "lesson"u8))
-                {
-                    return null;
-                }
-
-                type ??= Ascii.EqualsIgnoreCase(NameAt(reader), "type"u8) ? ReadValue(reader) : null;
+                var name = NameAt(reader);
+                hasLesson |= Ascii.EqualsIgnoreCase(name, "lesson"u8);
+                hasCompletion |= Ascii.EqualsIgnoreCase(name, "completed_at"u8) || Ascii.EqualsIgnoreCase(name, "completedAt"u8);
+                hasTimestamp |= Ascii.EqualsIgnoreCase(name, "timestamp"u8);
+                hasData |= Ascii.EqualsIgnoreCase(name, "data"u8);
+                type ??= Ascii.EqualsIgnoreCase(name, "type"u8) ? ReadValue(reader) : null;
             }
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // A type before the error still counts.
+            // The payload is malformed, or was cut off at the size limit. A type before that still counts.
+            type ??= hasData ? "" : null;
         }
 
-        return type;
+        // An event such as lesson.started may put its lesson at the top level, but it has a timestamp instead of a completion.
+        return hasLesson && (hasCompletion || !hasTimestamp) ? null : type;
     }
 
     private static Utf8JsonReader Open(ReadOnlyMemory<byte> payload)

@@ -46,6 +46,8 @@ public sealed class TypedPayloadTests
     [InlineData(Head + ""","data":[1]}""", "data", "array")]
     [InlineData(Head + ""","course":3}""", "course", "in data")]
     [InlineData(Head + ""","user":{"name":"Ann"}}""", "user.id", "missing")]
+    [InlineData(Head + ""","lesson":{"id":"1","title":"T"}}""", "lesson", "in data")]
+    [InlineData("""{"Type":"course.completed","Timestamp":"2026-03-01T09:30:00Z"}""", "Type", "Did you mean type")]
     [InlineData("""{"type":"a","user":{"id":"1","name":""},"lesson":{"id":"1","title":"T"}}""", "type", "Unknown")]
     public void A_bad_event_names_its_field(string json, string field, string word)
     {
@@ -112,6 +114,12 @@ public sealed class TypedPayloadTests
     [InlineData("""{"type":""}""", "(invalid name)")]
     [InlineData("""{"type":"lesson.completed"}""", null)]
     [InlineData("""{"type":"a.b","lesson":{}}""", null)]
+    [InlineData("""{"lesson":{},"timestamp":"","type":"lesson.started"}""", "lesson.started")]
+    [InlineData("""{"type":"a.b","timestamp":"","lesson":{},"completed_at":""}""", null)]
+    [InlineData("""{"data":{"text":"cut of""", "(invalid name)")]
+    [InlineData("""{"data":{"score":oops},"type":"a.b"}""", "(invalid name)")]
+    [InlineData("""{"data":{"user":{},"lesson":{}}}""", null)]
+    [InlineData("""{"user":{"name":"cut of""", null)]
     [InlineData("""{"type":null}""", null)]
     [InlineData("not JSON", null)]
     public void A_bad_payload_counts_as_a_lesson_unless_its_type_is_readable(string json, string? type) =>

@@ -103,7 +103,7 @@ public sealed class ApiKeyTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task Accepted_events_are_logged_at_debug_level_and_rejected_events_as_information()
+    public async Task Accepted_and_unselected_events_are_logged_at_debug_level_and_rejected_events_as_information()
     {
         await using var node = await ApiNode.StartAsync($"--Logging:LogLevel:{AuditLog.Category}=Debug");
         await node.CreateAsync("keys-1", "http://127.0.0.1:9/hook");
@@ -113,9 +113,11 @@ public sealed class ApiKeyTests(SharedNode shared) : IClassFixture<SharedNode>
 
         await node.SendAsync("keys-1", "event-1");
         await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/keys-1/events", "{}");
+        await node.CallAsync(
+            HttpMethod.Post, "/v1/subscriptions/keys-1/events", """{"type":"a","timestamp":"2026-03-01T09:30:00Z"}""", "event-2");
 
         var records = logs.Collector.GetSnapshot().Where(r => r.Category == AuditLog.Category).ToList();
-        Assert.Equal([LogLevel.Debug, LogLevel.Information], records.Select(r => r.Level));
+        Assert.Equal([LogLevel.Debug, LogLevel.Information, LogLevel.Debug], records.Select(r => r.Level));
         string[] fields = ["Key", "Method", "Path", "Status"];
         Assert.Equal(["loopback", "POST", "/v1/subscriptions/keys-1/events", "202"], fields.Select(records[0].GetStructuredStateValue));
         Assert.Equal("422", records[1].GetStructuredStateValue("Status"));

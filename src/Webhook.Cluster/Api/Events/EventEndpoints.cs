@@ -99,7 +99,13 @@ internal static class EventEndpoints
         var rendered = new RenderedEvent(id, eventId, bytes) { TraceParent = traceParent };
         if (EventCheck.CheckIds(rendered) is null)
         {
-            return ApiResults.From(await gateway.SendAsync(rendered));
+            var receipt = await gateway.SendAsync(rendered);
+            if (EventType.IsUnselected(receipt))
+            {
+                context.Features.Set(new ExpectedRejection());
+            }
+
+            return ApiResults.From(receipt);
         }
 
         // The gateway would reject the event too, but under field names that this route doesn't have.

@@ -40,7 +40,8 @@ internal sealed class AuditLog(ILoggerFactory logs, TimeProvider clock) : IEndpo
             // Log the escaped path, so that a line break in an id cannot forge a log line.
             var path = http.Request.Path.ToUriComponent();
             var level = http.GetEndpoint()?.Metadata.GetMetadata<SuccessLogLevel>()?.Level ?? LogLevel.Information;
-            if (level < LogLevel.Information && status is not (int and < 400) && _errors.TryAcquire().IsAllowed)
+            var isError = status is not (int and < 400) && http.Features.Get<ExpectedRejection>() is null;
+            if (level < LogLevel.Information && isError && _errors.TryAcquire().IsAllowed)
             {
                 level = LogLevel.Information;
             }
@@ -61,6 +62,9 @@ internal sealed class AuditLog(ILoggerFactory logs, TimeProvider clock) : IEndpo
 /// Endpoint metadata that lowers the log level of a high-volume route. Its errors are logged at Information, up to a rate limit.
 /// </summary>
 internal sealed record SuccessLogLevel(LogLevel Level);
+
+/// <summary>A request feature that has a rejection logged like a success.</summary>
+internal sealed record ExpectedRejection;
 
 /// <summary>
 /// Endpoint metadata for a route that scripts call in a loop. Of its 409 and 429 responses, which change nothing, one per second

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Catalog;
 
@@ -30,7 +31,7 @@ public sealed partial class EventCatalog(string? path, TimeProvider clock, ILogg
     public CatalogEntry? Find(string type) => Types.FirstOrDefault(entry => entry.Name == type);
 
     /// <summary>A warning about the names that the catalog lacks; null if it has them all.</summary>
-    public string? WarningFor(IEnumerable<string>? names)
+    public string? WarningFor(IReadOnlyCollection<string>? names)
     {
         var unknown = names?.Where(name => Find(name) is null).ToList() ?? [];
         if (unknown.Count == 0)
@@ -40,7 +41,9 @@ public sealed partial class EventCatalog(string? path, TimeProvider clock, ILogg
 
         var similar = Types.FirstOrDefault(entry => unknown.Contains(entry.Name, StringComparer.OrdinalIgnoreCase));
         var advice = similar is null ? "Check the spelling." : $"Names are case-sensitive. Did you mean {similar.Name}?";
-        return $"The catalog of event types lacks {string.Join(", ", unknown)}, so such events may never be sent. {advice}";
+        var lessons = names!.Contains(EventType.Lesson) ? "" : $" Without {EventType.Lesson} in the list, no lessons are sent.";
+        return $"The catalog of event types lacks {string.Join(", ", unknown)}, so such events may never be sent. {advice}"
+            + lessons;
     }
 
     /// <summary>Logs a type that the catalog lacks, once.</summary>

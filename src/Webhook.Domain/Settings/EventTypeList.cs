@@ -16,8 +16,6 @@ internal static class EventTypeList
     /// <summary>Leaves room for a separator and a space after each name.</summary>
     private const int MaxLength = MaxTypes * (EventType.MaxLength + 2);
 
-    private static readonly char[] Separators = [' ', ',', ';', '\t', '\r', '\n'];
-
     /// <summary>Splits an entered or stored list into its sorted names. Null if there is no list.</summary>
     public static string[]? Parse(string? list)
     {
@@ -26,7 +24,10 @@ internal static class EventTypeList
             return null;
         }
 
-        return [.. list.Split(Separators, StringSplitOptions.RemoveEmptyEntries).Distinct().Order(StringComparer.Ordinal)];
+        // Next to commas, a space is part of a name, so that "Lesson completed, Course completed" is rejected.
+        var separators = list.AsSpan().ContainsAny(',', ';') ? ",;\t\r\n" : " \t\r\n";
+        var names = list.Split(separators.ToCharArray(), StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        return [.. names.Distinct().Order(StringComparer.Ordinal)];
     }
 
     /// <summary>The stored form of the names. Null if there is no list.</summary>

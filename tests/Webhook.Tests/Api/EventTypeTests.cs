@@ -87,6 +87,7 @@ public sealed class EventTypeTests(SharedNode shared) : IClassFixture<SharedNode
     [InlineData("types-bad", "[7]")]
     [InlineData("types-bad", "[null]")]
     [InlineData("types-bad", """["course completed"]""")]
+    [InlineData("types-bad", "\"Lesson completed, Course completed\"")]
     [InlineData("_operations", """["course.completed"]""")]
     public async Task A_bad_list_is_rejected(string id, string list)
     {

@@ -78,7 +78,7 @@ public sealed class EventCatalogTests : IDisposable
         Array.ForEach(["second", null, "third", "third"], catalog.NoteSent);
         Assert.Contains("third", Assert.Single(lines), StringComparison.Ordinal);
         Assert.Null(catalog.WarningFor(["lesson.completed", "second"]));
-        Assert.Matches("lacks Second.*mean second", catalog.WarningFor(["first", "Second"]));
+        Assert.Matches("lacks Second.*mean second.*no lessons", catalog.WarningFor(["first", "Second"]));
     }
 
     private static string Example(string type) => $$"""{ "timestamp": "2026-03-01T09:30:00Z", "type": "{{type}}" }""";

@@ -9,7 +9,7 @@ namespace Webhook.Cluster.Subscriptions;
 /// </summary>
 internal static class ExampleWarnings
 {
-    private const int MaxNames = 5;
+    private const int MaxWarnings = 5;
 
     /// <summary>Together, the examples may cost as much as a transformation, so each takes a turn of its own.</summary>
     public static async Task<IReadOnlyList<string>> FindAsync(
@@ -37,13 +37,10 @@ internal static class ExampleWarnings
 
         return
         [
-            .. findings.GroupBy(item => item.Finding, item => item.Type).Take(MaxNames)
-                .Select(types => $"For the example of {ListNames([.. types])}, {types.Key}"),
+            .. findings.GroupBy(item => item.Finding, item => item.Type).Take(MaxWarnings)
+                .Select(types => $"For the example of {ExpressionRules.ListNames([.. types])}, {types.Key}"),
         ];
     }
-
-    private static string ListNames(List<string> names) =>
-        string.Join(", ", names.Take(MaxNames)) + (names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "");
 
     private static string? TryFilter(string? filter, string type, ReadOnlyMemory<byte> example)
     {
@@ -80,8 +77,13 @@ internal static class ExampleWarnings
                 return $"the transformation fails, so such events will be parked. {error}";
             }
 
+            if (transformed.Body.Span.SequenceEqual("false"u8))
+            {
+                return "the transformation gives false, which will be sent as the body. Add a branch for that type.";
+            }
+
             var nulls = ExpressionChecks.FindNulls(transformed.Body);
-            return nulls.Count == 0 ? null : $"the transformation sends null as {ListNames(nulls)}.";
+            return nulls.Count == 0 ? null : $"the transformation sends null as {ExpressionRules.ListNames(nulls)}.";
         }
         catch (TransformationException e) when (e.IsOverBudget)
         {

@@ -44,8 +44,12 @@ internal static class ExpressionChecks
         [
             GetTransformationWarning(budget, affected.Transformation, affected.EventTypes),
             GetFilterWarning(affected.Filter, affected.EventTypes),
+            .. WarnOfAddedTypes(change, stored),
         ];
     }
+
+    public static IEnumerable<string> WarnOfAddedTypes(SettingsChange change, SubscriptionView? stored) =>
+        ExpressionRules.WarnOfAddedTypes(FieldUseAnalysis.Analyze, ExpressionSettings.From(stored), change);
 
     /// <summary>The list after the change, with the expressions that are given, or with both if the list changes.</summary>
     public static ExpressionSettings AffectedBy(SettingsChange change, SubscriptionView? stored)

@@ -161,6 +161,10 @@ internal sealed class FieldUseAnalysis
         {
             _use |= FieldUse.ReadsUser;
         }
+        else if (parent.MayBeEvent && name == "data")
+        {
+            _use |= FieldUse.ReadsData;
+        }
         else if (parent.MayBeEvent && IsLessonField(name))
         {
             _use |= FieldUse.ReadsLesson;

@@ -23,6 +23,9 @@ public enum FieldUse
 
     /// <summary>The result contains <c>type</c>, by itself or within the whole event.</summary>
     PassesType = 16,
+
+    /// <summary>Selects <c>data</c>, whose fields depend on the type.</summary>
+    ReadsData = 32,
 }
 
 /// <summary>A subscription's list of event types, and the expressions that must fit it. Null means not set.</summary>
@@ -51,6 +54,7 @@ internal static class ExpressionRules
     /// <summary>Starts a filter that applies only to lessons.</summary>
     public const string LessonGuard = $"type != '{EventType.Lesson}' || ";
 
+    private const int MaxNames = 5;
     private const string FilterField = "filter";
     private const string TransformationField = "transformation";
 
@@ -148,6 +152,50 @@ internal static class ExpressionRules
 
         return null;
     }
+
+    /// <summary>
+    /// Warns of added types that an unchanged expression would treat like another type. An example cannot show that, because
+    /// the result can look plausible, or be wrong only for some learners.
+    /// </summary>
+    public static IEnumerable<string> WarnOfAddedTypes(
+        Func<string, FieldUse?> analyze, ExpressionSettings old, SettingsChange change)
+    {
+        var changed = old.After(change);
+        if (!EventTypeList.SelectsOthers(old.EventTypes) || changed.EventTypes is null)
+        {
+            return [];
+        }
+
+        return new[]
+        {
+            Warn(FilterField, old.Filter, changed.Filter),
+            Warn(TransformationField, old.Transformation, changed.Transformation),
+        }.OfType<string>();
+
+        string? Warn(string field, string? before, string? after)
+        {
+            if (after is null || after != before || analyze(after) is not { } use)
+            {
+                return null;
+            }
+
+            var isSpecific = use.HasFlag(FieldUse.ReadsData)
+                || (field == TransformationField && !use.HasFlag(FieldUse.PassesType))
+                || EventTypeList.Parse(old.EventTypes)!.Any(type => type != EventType.Lesson && Names(type));
+            var added = EventTypeList.Parse(changed.EventTypes)!
+                .Where(type => !EventTypeList.Selects(old.EventTypes, type) && !Names(type)).ToList();
+            return isSpecific && added.Count > 0
+                ? $"The {field} was written for other types, and does not name {ListNames(added)}. Check what it does with "
+                    + "such events, and add a branch for them if necessary."
+                : null;
+
+            bool Names(string type) => after.Contains(type, StringComparison.Ordinal);
+        }
+    }
+
+    /// <summary>Joins the first few names for a message.</summary>
+    public static string ListNames(IReadOnlyCollection<string> names) =>
+        string.Join(", ", names.Take(MaxNames)) + (names.Count > MaxNames ? $" and {names.Count - MaxNames} more" : "");
 
     private static bool IsOnlyForLessons(FieldUse use, string list) =>
         EventTypeList.SelectsOthers(list) && use.HasFlag(FieldUse.ReadsLesson) && !use.HasFlag(FieldUse.TestsType);

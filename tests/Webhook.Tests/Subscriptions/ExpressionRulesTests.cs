@@ -197,9 +197,26 @@ public sealed class ExpressionRulesTests(SharedNode shared) : IClassFixture<Shar
     }
 
     [Theory]
+    [InlineData(null, $"type == '{Lesson}' && {{kind: 'lesson'}} || {{kind: 'course'}}", true)]
+    [InlineData(null, "{t: type, text: to_string(data.course.title)}", true)]
+    [InlineData($"user.name != 'Ann' || type == '{Lesson}' || data.course.id == '3'", null, true)]
+    [InlineData($"type != '{Course}' || user.name == 'Ann'", null, true)]
+    [InlineData("type == 'user.enrolled' || data.course.id == '3'", null, false)]
+    [InlineData(Guarded, $"type == '{Lesson}' && {{t: type, title: lesson.title}} || {{t: type}}", false)]
+    public void Adding_a_type_warns_if_an_expression_was_written_for_another(string? filter, string? transformation, bool warns)
+    {
+        var warnings = ExpressionRules.WarnOfAddedTypes(
+            FieldUseAnalysis.Analyze, new ExpressionSettings(Both, filter, transformation),
+            SettingsChange.None with { EventTypes = $"{Both} user.enrolled" });
+
+        Assert.Equal(warns ? [true] : [], warnings.Select(text => text.Contains("name user.enrolled", StringComparison.Ordinal)));
+    }
+
+    [Theory]
     [InlineData("filter", $"type == '{Lesson}' && {Passed}", "gives false")]
     [InlineData("transformation", $"type == '{Lesson}' && {{t: lesson.title}} || {{t: data.title}}", "null as t")]
     [InlineData("transformation", $"type == '{Lesson}' && {{t: lesson.title}} || {{t: upper(data.title)}}", "parked")]
+    [InlineData("transformation", $"type == '{Lesson}' && {{t: lesson.title}}", "as the body")]
     public async Task Selecting_a_type_warns_if_an_expression_mishandles_its_example(string field, string text, string word)
     {
         var id = $"fit-{Guid.NewGuid():N}";

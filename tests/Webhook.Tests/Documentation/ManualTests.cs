@@ -34,6 +34,20 @@ public sealed partial class ManualTests
     }
 
     [Fact]
+    public void No_page_or_sample_teaches_an_event_id_that_a_restore_could_repeat()
+    {
+        var samples = Directory.GetFiles(Repository.PathOf("docs", "samples"), "*", SearchOption.AllDirectories)
+            .Where(path => Path.GetExtension(path) is ".cs" or ".py" or ".rb" or ".php" or ".mjs" or ".java")
+            .Select(File.ReadAllText);
+        var pages = Manual.Pages.Where(page => page.Name != "CHANGELOG.md" && Path.GetFileName(page.Name) != "upgrading.md");
+        var ids = samples.Concat(pages.Select(page => page.Text))
+            .SelectMany(text => Regex.Matches(text, @"attempt-([0-9a-f]+\b|#?\{.*?\})")).Select(match => match.Groups[1].Value);
+
+        Assert.NotEmpty(ids);
+        Assert.All(ids, id => Assert.Matches(@"^[0-9a-f]{32}$|NewGuid\(\):N|hex\(16\)", id));
+    }
+
+    [Fact]
     public void The_index_lists_each_page()
     {
         var index = new Page("README.md", Repository.Read("docs", "README.md"));

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using k8s.Models;
 using Npgsql;
-using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Outbox;
 using Webhook.Tests.Outbox;

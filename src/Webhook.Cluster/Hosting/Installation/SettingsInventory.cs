@@ -64,7 +64,7 @@ internal static class SettingsInventory
             .Where(setting => Prefixes.Any(prefix => setting.Key.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)))
             .OrderBy(setting => setting.Key, StringComparer.OrdinalIgnoreCase);
 
-    private static IEnumerable<string> CatalogPaths(IConfiguration configuration)
+    private static IEnumerable<string> CatalogPaths(ConfigurationManager configuration)
     {
         var folder = HomePath.Expand(configuration[$"Webhook:{nameof(WebhookOptions.EventTypesPath)}"]?.Trim() ?? "");
         if (!Directory.Exists(folder))

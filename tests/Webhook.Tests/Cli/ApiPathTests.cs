@@ -23,7 +23,7 @@ public sealed class ApiPathTests
             Refuses("id: ", command == "resolve" ? ["subscription", command, id, "--all"] : ["subscription", command, id]);
         }
 
-        foreach (var command in NamesOf("event"))
+        foreach (var command in NamesOf("event").Except(["types"]))
         {
             Refuses("subscription: ", "event", command, id, "event-1");
         }

@@ -82,7 +82,9 @@ internal static class SubscriptionOutput
             fields.Add(("retry", due.Length == 0 ? number : $"{number}, due {due}"));
             if (retry.TryGetProperty("late_until", out var until))
             {
-                fields.Add(("late_retries", $"until at least {Utc(until.GetDateTimeOffset())}"));
+                var isLast = subscription.GetProperty("next_due_at") is { ValueKind: JsonValueKind.String } next
+                    && next.GetDateTimeOffset() >= until.GetDateTimeOffset();
+                fields.Add(("late_retries", isLast ? "one left" : $"until at least {Utc(until.GetDateTimeOffset())}"));
             }
             else if (retry.TryGetProperty("late_ended_at", out var ended))
             {

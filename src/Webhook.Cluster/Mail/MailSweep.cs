@@ -183,7 +183,7 @@ internal sealed partial class MailSweep(
 
             var news = new NoticeDetails(
                 due, await statuses.AddToAsync(view, cancellationToken), attempts.Attempts, status == ContactStatus.Confirmed,
-                policy.Retention);
+                policy);
             using var mail = writer.Write(news, found.Sent.ParkedAt, after, address, link, now);
             (outcome, var needsRetry) = await SendAsync(server, mail, row.Id, cancellationToken);
             meter.CountEmail(outcome.Value);

@@ -148,7 +148,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
 
     private static MailContent ContentOf(NoticeDetails details, Outcome? latest, DateTimeOffset now)
     {
-        var (notice, view, _, _, _) = details;
+        var (notice, view, _, _, policy) = details;
         var host = HostName.ToUnicode(new Uri(view.CallbackUrl));
         var since = view.FailingSince is { } time ? $" since {Format(time)}" : "";
         return notice switch
@@ -177,7 +177,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 [
                     MessageOf(view, ProblemKind.FilterPassesNothing),
                     "If that is not what you intended, correct the filter, and then replay the filtered events.",
-                    RetentionRules.DescribeReplayPeriod(view.FilterResults!.NothingPassedSince!.Value, details.Retention, now),
+                    RetentionRules.DescribeReplayPeriod(view.FilterResults!.NothingPassedSince!.Value, policy.Retention, now),
                 ],
                 "Check the filter"),
             CustomerNotice.CertificateExpiring => new MailContent(
@@ -195,7 +195,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                     view.Phase == Phase.Suspended
                         ? $"{host} has not accepted any events{since}, so we have suspended delivery."
                         : $"{host} has not accepted any events{since}. We are still retrying.",
-                    .. DescribeLateRetries(view, now),
+                    .. DescribeLateRetries(view, policy, now),
                     "Queued events are kept and can be delivered once your endpoint is fixed."
                         + (view.Full
                             ? ""
@@ -205,9 +205,15 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
         };
     }
 
-    private static string[] DescribeLateRetries(SubscriptionView view, DateTimeOffset now)
+    private static string[] DescribeLateRetries(SubscriptionView view, DeliveryPolicy policy, DateTimeOffset now)
     {
         const string Restart = "nothing is sent until a new event arrives or you choose Retry now.";
+        if (view.Phase != Phase.Suspended && policy.RetrySuspendedFor > TimeSpan.Zero)
+        {
+            var period = TimeText.Format(policy.RetrySuspendedFor);
+            return [$"If the next retries fail too, we will go on at growing intervals for {period}. After that, {Restart}"];
+        }
+
         if (view.Retry?.LateEndedAt is { } ended)
         {
             return [$"Our last retry failed on {Format(ended)}. From now on, {Restart}"];
@@ -295,6 +301,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
 /// <param name="View">The subscription's current state, with its problems.</param>
 /// <param name="Attempts">The subscription's latest attempts, newest first.</param>
 /// <param name="IsConfirmed">Whether the contact address is verified.</param>
-/// <param name="Retention">How long filtered events can be replayed.</param>
+/// <param name="Policy">The periods of retention and of late retries.</param>
 internal sealed record NoticeDetails(
-    CustomerNotice Notice, SubscriptionView View, IReadOnlyList<AttemptRecord> Attempts, bool IsConfirmed, TimeSpan Retention);
+    CustomerNotice Notice, SubscriptionView View, IReadOnlyList<AttemptRecord> Attempts, bool IsConfirmed,
+    DeliveryPolicy Policy);

@@ -89,9 +89,13 @@ public static class CustomerNotices
         };
         if (isDown)
         {
-            // Reminders wait for the last late retry. Until then, the first email is still true.
+            // Reminders wait for the last late retry. New events can restart the retries for ever, so those postpone a reminder
+            // only during the first period.
             var down = known with { RecoveringSince = null };
-            return facts is { Phase: Phase.Suspended, DueAt: not null } ? (null, down) : Remind(down, now);
+            var isPostponed = facts.Phase == Phase.Suspended
+                ? facts.DueAt is not null
+                : now - known.NotifiedAt < policy.RetrySuspendedFor;
+            return isPostponed ? (null, down) : Remind(down, now);
         }
 
         if (facts.FailingSince is not null)

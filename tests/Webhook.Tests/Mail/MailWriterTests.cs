@@ -75,6 +75,17 @@ public sealed class MailWriterTests
         static DateTimeOffset? InHours(int? hours) => hours is null ? null : Now.AddHours(hours.Value);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public void An_email_before_the_suspension_announces_late_retries_only_if_they_are_on(int days)
+    {
+        using var mail = Write(
+            CustomerNotice.Outage, View with { Phase = Phase.Waiting, Undelivered = 1 }, Refusal,
+            policy: Policy with { RetrySuspendedFor = TimeSpan.FromDays(days) });
+        Assert.Equal(days > 0, mail.TextBody!.ReplaceLineEndings(" ").Contains("growing intervals", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void An_email_says_that_the_queue_is_full()
     {
@@ -110,8 +121,10 @@ public sealed class MailWriterTests
         Assert.All(mail.BodyParts, part => Assert.Equal("text", part.ContentType.MediaType));
     }
 
-    private static MimeMessage Write(CustomerNotice notice, SubscriptionView view, AttemptRecord attempt, bool isVerified = true, MailBrand? brand = null) =>
+    private static MimeMessage Write(
+        CustomerNotice notice, SubscriptionView view, AttemptRecord attempt, bool isVerified = true, MailBrand? brand = null,
+        DeliveryPolicy? policy = null) =>
         new MailWriter(new MailOptions { From = "webhooks@example.com" }, "https://webhooks.example.com", brand ?? new MailBrand("Platform")).Write(
-            new NoticeDetails(notice, StatusRules.AddTo(view, Policy, Now), [attempt], isVerified, Policy.Retention), parkedNotifiedAt: null, outage: null,
+            new NoticeDetails(notice, StatusRules.AddTo(view, Policy, Now), [attempt], isVerified, policy ?? Policy), parkedNotifiedAt: null, outage: null,
             new MailboxAddress("", "engineer@example.com"), new IssuedLink("https://webhooks.example.com/link#token", Now), Now);
 }

@@ -334,8 +334,11 @@ public class LateRetryTests
         Assert.Contains("retried", data.GetProperty("next").GetString(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public void The_contact_gets_one_email_while_late_retries_last_and_one_reminder_afterwards()
+    [Theory]
+    [InlineData(null)]
+    [InlineData(26)]
+    [InlineData(8 * 24)]
+    public void The_contact_gets_one_email_while_late_retries_last_and_one_reminder_afterwards(int? hourOfNewEvent)
     {
         var subscription = Suspended(ThreeDays with { RetrySuspendedFor = TimeSpan.FromDays(10) }, "a");
         subscription.Endpoint = _ => End.Unreached;
@@ -343,6 +346,11 @@ public class LateRetryTests
         CustomerOutage? known = null;
         for (var hour = 0; hour < 20 * 24; hour++)
         {
+            if (hour == hourOfNewEvent)
+            {
+                subscription.Accept("b");
+            }
+
             var view = subscription.View;
             (var notice, known) = CustomerNotices.Next(known, StatusFacts.From(view), subscription.Now, subscription.Policy);
             if (notice is not null)

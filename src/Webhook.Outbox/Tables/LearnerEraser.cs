@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Globalization;
 using Webhook.Messages;
 
 namespace Webhook.Outbox;
@@ -14,22 +15,36 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
 
     private const string MySqlUnknownTable = "42S02";
 
+    private const string Outbox = "lesson_outbox";
+    private const string Kept = "lesson_outbox_kept";
+    private const string AllRows = "TRUE";
+
+    /// <summary>A receipt's time is from before its commit, and the database's clock can be set back.</summary>
+    private static readonly TimeSpan ReceiptMargin = TimeSpan.FromMinutes(1);
+
     /// <summary>Returns the number of deleted events. A kept event and its resent copy count once.</summary>
     public async Task<int> EraseAsync(LearnerFilter learner, CancellationToken cancellation)
     {
         await database.RequireAllRowsAsync(cancellation).ConfigureAwait(false);
 
         var hasKept = await HasKeptTableAsync(cancellation).ConfigureAwait(false);
-        string[] tables = hasKept ? ["lesson_outbox", "lesson_outbox_kept"] : ["lesson_outbox"];
+        var now = await database.ReadIdsAsync(sql => $"SELECT {sql.InMilliseconds(sql.Now)}", cancellation).ConfigureAwait(false);
+        var since = DateTimeOffset.FromUnixTimeMilliseconds(now[0]) - ReceiptMargin;
 
         // Receipts and resends copy rows between the tables meanwhile, so only a pass that finds nothing proves success.
         var erased = new HashSet<long>();
         for (var pass = 0; pass < MaxPasses; pass++)
         {
-            var found = new List<long>();
-            foreach (var table in tables)
+            var found = await EraseFromAsync(Outbox, AllRows, learner, cancellation).ConfigureAwait(false);
+            if (hasKept)
             {
-                found.AddRange(await EraseFromAsync(table, learner, cancellation).ConfigureAwait(false));
+                var conditions = pass == 0
+                    ? [AllRows]
+                    : await SelectChangedKeptRowsAsync(since, erased.Concat(found), cancellation).ConfigureAwait(false);
+                foreach (var condition in conditions)
+                {
+                    found.AddRange(await EraseFromAsync(Kept, condition, learner, cancellation).ConfigureAwait(false));
+                }
             }
 
             if (found.Count == 0)
@@ -65,13 +80,31 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
         }
     }
 
+    /// <summary>
+    /// Returns conditions for the kept rows that the first pass may have missed. Reading all rows again would take gigabytes.
+    /// A row id is no watermark, because a resent copy is kept under its old id.
+    /// </summary>
+    private async Task<List<string>> SelectChangedKeptRowsAsync(
+        DateTimeOffset since, IEnumerable<long> found, CancellationToken cancellation)
+    {
+        var received = await database.ReadIdsAsync(
+            sql => $"SELECT id FROM {Kept} WHERE received_at >= {sql.Literal(since)}", cancellation).ConfigureAwait(false);
+        var batches = received.Union(found).Order().Select(id => id.ToString(CultureInfo.InvariantCulture))
+            .Chunk(OutboxDatabase.BatchSize);
+
+        // KeptTable.MoveAsideAsync gives a row a negative id, and leaves its time.
+        return [.. batches.Select(ids => $"id IN ({string.Join(',', ids)})"), "id < 0"];
+    }
+
     /// <summary>Returns the ids of the rows that matched.</summary>
-    private async Task<List<long>> EraseFromAsync(string table, LearnerFilter learner, CancellationToken cancellation)
+    private async Task<List<long>> EraseFromAsync(
+        string table, string condition, LearnerFilter learner, CancellationToken cancellation)
     {
         var found = new List<long>();
         var after = long.MinValue;
         while (await database.ReadAsync(
-                _ => $"SELECT id, payload FROM {table} WHERE id > @after ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
+                _ => $"SELECT id, payload FROM {table} WHERE id > @after AND {condition} "
+                    + $"ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
                 [("after", after)],
                 row => (
                     Id: row.GetInt64(0),

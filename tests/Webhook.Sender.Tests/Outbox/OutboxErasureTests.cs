@@ -141,6 +141,49 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
         Assert.Empty(await SubscriptionsInAsync(both[1], "lesson_outbox"));
     }
 
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Later_passes_find_rows_that_have_moved_and_do_not_read_old_kept_rows_again(string kind)
+    {
+        var database = await databases.NewAsync(kind, Keep);
+        var table = new OutboxTable(database.Connect, Keep);
+        string[] subscriptions = ["old", "received", "resent", "renumbered", "first"];
+        await database.CommitAsync(new LessonOutbox(database.Connect), subscriptions.Select(name => EventOf(name, Ann)));
+        await table.RemoveAsync((await table.ReadAsync(PollRange.Beginning, [], default)).Select(ReceiptOf), default);
+        await database.ExecuteAsync(
+            """
+            UPDATE lesson_outbox_kept SET received_at = '2020-01-01 00:00:00' WHERE subscription_id <> 'received';
+            UPDATE lesson_outbox_kept SET id = -id WHERE subscription_id = 'renumbered';
+            CREATE TABLE hidden AS SELECT * FROM lesson_outbox_kept WHERE subscription_id <> 'first';
+            DELETE FROM lesson_outbox_kept WHERE subscription_id <> 'first'
+            """);
+        var hasMoved = false;
+        var eraser = new OutboxTable(database.Connect, Keep, OpenAsync).Eraser;
+
+        Assert.Equal(4, await eraser.EraseAsync(new LearnerFilter(null, Id), default));
+
+        // No outbox writes a row like this one. It only shows which rows were read.
+        Assert.Equal(["old"], await SubscriptionsInAsync(database, "lesson_outbox_kept"));
+        Assert.Empty(await SubscriptionsInAsync(database, "lesson_outbox"));
+
+        // Rows with lower ids appear as soon as the first pass has deleted its row.
+        async Task OpenAsync(DbConnection connection, CancellationToken cancellation)
+        {
+            if (!hasMoved && await database.KeptIdsAsync() is [])
+            {
+                hasMoved = true;
+                await database.ExecuteAsync(
+                    """
+                    INSERT INTO lesson_outbox_kept SELECT * FROM hidden WHERE subscription_id <> 'resent';
+                    INSERT INTO lesson_outbox (id, subscription_id, event_id, payload)
+                      SELECT id, subscription_id, event_id, payload FROM hidden WHERE subscription_id = 'resent'
+                    """);
+            }
+
+            await connection.OpenAsync(cancellation);
+        }
+    }
+
     [Fact]
     [SystemTest]
     public async Task Event_that_gets_its_receipt_during_the_erasure_is_not_kept()

@@ -19,7 +19,7 @@ internal sealed record RecoveryInput(
         }
 
         return new RecoveryInput(
-            export is null ? null : ImportFile.Parse(ReadBytes(export)),
+            export is null ? null : ImportFile.Parse(ReadBytes(export), limits: ImportLimits.Recovery),
             auditLog is null ? null : ParseAuditLog(ReadText(auditLog)),
             learners is null ? null : LearnerList.Parse(ReadText(learners)));
     }

@@ -66,14 +66,33 @@ internal static class EventImportCommand
         var report = CreateReport(parsed, progress, progress.Describe(), error) with
         {
             RejectedFile = progress.Rejected > 0 ? rejected.Path : null,
+            Refused = importer.Share?.Refused,
+            Queue = error is null ? DescribeQueue(importer.Share) : null,
         };
-        if (error is null)
+        // If nothing was imported from a file in the wrong format, there is nothing to continue.
+        if (error is null || (file.IsMalformed && progress.IsEmpty && parsed.GetValue(FromLine) is null or 1))
         {
             return report;
         }
 
         var command = CommandFrom(importer.NextLine, parsed, report.RejectedFile ?? parsed.GetValue(RejectedFile));
         return report with { NextLine = importer.NextLine, ContinueCommand = command };
+    }
+
+    private static string? DescribeQueue(QueueShare? share)
+    {
+        List<string> sentences = [];
+        if (share is { Refused: > 0 })
+        {
+            sentences.Add(share.DescribeRefused());
+        }
+
+        if (share is { Due: > 0 })
+        {
+            sentences.Add($"{ConsoleOutput.Events(share.Due, "is", "are")} still due, and may yet be refused.");
+        }
+
+        return sentences.Count == 0 ? null : string.Join(' ', sentences);
     }
 
     private static HistoryFile Open(string path, string subscription, long firstLine)
@@ -131,7 +150,7 @@ internal static class EventImportCommand
 
     private static Report CreateReport(ParseResult parsed, ImportProgress progress, string summary, string? error)
     {
-        if (error is null && progress is { Accepted: 0, Duplicates: 0, Rejected: 0 })
+        if (error is null && progress.IsEmpty)
         {
             var range = parsed.GetValue(FromLine) is { } line ? $" from line {line} on" : "";
             throw new ApiException($"{parsed.GetRequiredValue(EventsFile)} has no events{range}.");
@@ -179,6 +198,11 @@ internal static class EventImportCommand
             _ => "Stopped",
         };
         Console.WriteLine($"{outcome}: {report.Summary}.");
+        if (report.Queue is { } queue)
+        {
+            Console.WriteLine(queue);
+        }
+
         if (report.RejectedFile is { } file)
         {
             Console.WriteLine(TerminalText.Escape($"The rejected lines are in {file}. Correct them, and import that file."));
@@ -200,6 +224,12 @@ internal static class EventImportCommand
     private sealed record Report(bool DryRun, long Accepted, long Duplicates, long Rejected, string Summary, string? Error)
     {
         public string? RejectedFile { get; init; }
+
+        /// <summary>The subscription's deferred and parked events, which can include live events. Null if unknown.</summary>
+        public int? Refused { get; init; }
+
+        /// <summary>Describes what a finished import leaves in the queue; null if that is nothing.</summary>
+        public string? Queue { get; init; }
 
         public long? NextLine { get; init; }
 

@@ -39,6 +39,10 @@ internal sealed record HistoryLine(long Number, string Text, RenderedEvent? Even
         }
     }
 
+    /// <summary>Stands in for a line that was not kept in memory.</summary>
+    public static HistoryLine TooLong(long number) =>
+        new(number, "{}", null, "The line is longer than 1 MiB. Shorten it in the imported file, and copy it from there.");
+
     /// <summary>Formats a rejection. The detail of several invalid fields already names each field.</summary>
     public static string Describe(string? field, string detail) =>
         string.IsNullOrEmpty(field) || detail.Contains($"{field}: ", StringComparison.Ordinal) ? detail : $"{field}: {detail}";

@@ -17,6 +17,8 @@ internal sealed class ImportProgress(HistoryFile file)
 
     public long Rejected { get; set; }
 
+    public bool IsEmpty => Accepted + Duplicates + Rejected == 0;
+
     /// <param name="nextLine">The line from which a killed import can continue.</param>
     /// <param name="status">Returns what follows the position.</param>
     public void PrintIfDue(long nextLine, Func<string> status)

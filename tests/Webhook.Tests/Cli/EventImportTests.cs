@@ -17,22 +17,21 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Import_fills_a_tenth_of_the_queue_and_stops_at_a_pause()
+    public async Task Import_queues_two_events_for_a_silent_endpoint_and_stops_at_a_pause()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => Reply.Never);
         await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
-        var ids = Enumerable.Range(1, 1_100).Select(i => $"e-{i}").ToList();
-        await File.WriteAllLinesAsync(HistoryPath, ids.Select(id => Line(id)));
+        await File.WriteAllLinesAsync(HistoryPath, Enumerable.Range(1, 100).Select(i => Line($"e-{i}")));
 
         var importing = ImportAsync(HistoryPath);
-        await shared.Node.AwaitAsync(_id, view => view.GetProperty("undelivered").GetInt32() >= 1_000, "a tenth of the queue");
+        await shared.Node.AwaitAsync(_id, view => view.GetProperty("undelivered").GetInt32() >= 2, "the first events");
         await shared.Node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{_id}/pause");
         var (code, output, error) = await importing;
 
         Assert.Equal(1, code);
         Assert.Contains("paused", error, StringComparison.Ordinal);
-        Assert.Contains("--from-line 1001 --url", output, StringComparison.Ordinal);
-        Assert.Equal(1_000, (await shared.Node.GetAsync($"/v1/subscriptions/{_id}")).GetProperty("undelivered").GetInt32());
+        Assert.Contains("--from-line 3 --url", output, StringComparison.Ordinal);
+        Assert.Equal(2, (await shared.Node.GetAsync($"/v1/subscriptions/{_id}")).GetProperty("undelivered").GetInt32());
     }
 
     [Fact]
@@ -40,7 +39,9 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
     {
         using var gate = new ManualResetEventSlim();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => gate.Wait(TimeSpan.FromMinutes(1)) ? 200 : 500);
-        await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
+        // With this concurrency, 64 small events would be queued.
+        await shared.Node.OkAsync(
+            HttpMethod.Put, $"/v1/subscriptions/{_id}", $$"""{"callback_url":"{{endpoint.UrlOf(_id)}}","max_in_flight":32}""");
         var ids = Enumerable.Range(1, 40).Select(i => $"e-{i}").ToList();
         var padding = $$"""
             "custom_fields":{"essay":"{{new string('a', 60_000)}}"},"name"
@@ -55,6 +56,58 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
         Assert.Equal(0, (await importing).Code);
         await endpoint.CountAsync(38);
         Assert.Equal(ids[2..], endpoint.OrderOf(_id));
+    }
+
+    [Theory]
+    [InlineData(50, 0, "Import finished: 50 accepted.*\n.* 10 events that the endpoint refused: 10 deferred")]
+    [InlineData(200, 1, "--from-line .*Refused events fill half of the queue.* 20 events that the endpoint refused")]
+    public async Task Refused_events_are_reported_and_stop_the_import_only_at_half_of_the_queue(int lines, int code, string text)
+    {
+        await using var node = await ApiNode.StartAsync(
+            "--Webhook:Delivery:OutboxLimit=40", "--Webhook:Delivery:QuickRetries=false");
+        await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.WebhookId[^1] is '3' or '8' ? 422 : 200);
+        await node.CreateAsync(_id, endpoint.UrlOf(_id));
+        await File.WriteAllLinesAsync(HistoryPath, Enumerable.Range(1, lines).Select(i => Line($"e-{i}")));
+
+        var result = await CommandRunner.RunAsync("event", "import", _id, HistoryPath, "--url", $"{node.Http.BaseAddress}");
+
+        Assert.Matches($"(?s){text}", result.Output + result.Error);
+        Assert.Equal(code, result.Code);
+    }
+
+    [Fact]
+    public async Task Overlong_line_is_rejected_and_the_import_continues()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
+        await File.WriteAllLinesAsync(HistoryPath, [Line("a"), Line("b") + new string(' ', 1 << 20) + "x", Line("c")]);
+
+        var (_, output, _) = await ImportAsync(HistoryPath);
+
+        Assert.Contains("2 accepted, 0 duplicate, 1 rejected", output, StringComparison.Ordinal);
+        var rejected = JsonElement.Parse(await File.ReadAllTextAsync(RejectedPath));
+        Assert.Matches("^Line 2: .*1 MiB", rejected.GetProperty("error").GetString());
+    }
+
+    [Theory]
+    [InlineData("{\"events\":[", "1 MiB")]
+    [InlineData(" [", "JSON Lines")]
+    public async Task File_that_is_one_long_line_is_refused_without_being_read_to_its_end(string start, string cause)
+    {
+        await File.WriteAllTextAsync(HistoryPath, start + new string('1', 4 << 20));
+        using var file = new HistoryFile(HistoryPath, "acme", firstLine: 1);
+
+        Assert.Contains(cause, Assert.Throws<InvalidDataException>(() => file.Read()).Message, StringComparison.Ordinal);
+        Assert.InRange(file.Percent!.Value, 0, 26);
+    }
+
+    [Fact]
+    public async Task Line_end_counts_once_wherever_it_falls_in_the_buffer()
+    {
+        await File.WriteAllTextAsync(HistoryPath, string.Concat(Enumerable.Repeat(" \r\n", 5_000)) + Line("a"));
+        using var file = new HistoryFile(HistoryPath, "acme", firstLine: 1);
+
+        Assert.Equal(5_001, file.Read()!.Number);
     }
 
     [Fact]
@@ -127,9 +180,10 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
     {
         await File.WriteAllTextAsync(HistoryPath, text, Encoding.Latin1);
 
-        var (code, _, error) = await ImportAsync(HistoryPath);
+        var (code, output, error) = await ImportAsync(HistoryPath);
 
         Assert.Equal(1, code);
+        Assert.DoesNotContain("--from-line", output, StringComparison.Ordinal);
         Assert.Contains(cause, error, StringComparison.Ordinal);
         Assert.False(File.Exists(RejectedPath));
     }
@@ -160,13 +214,15 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
     }
 
     [Theory]
-    [InlineData("Suspended", 1, 0, 500, "suspended")]
-    [InlineData("Cancelled", 0, 0, 0, "cancelled")]
-    [InlineData("Idle", 0, 1_000, 500_000, "Parked")]
-    [InlineData("Idle", 0, 30, 1_677_500, "Parked")]
-    [InlineData("Waiting", 1_000, 0, 500_000, "^$")]
-    public void Import_stops_only_if_waiting_cannot_make_room(string phase, int queued, int parked, int bytes, string obstacle) =>
-        Assert.Matches(obstacle, new QueueShare(phase, queued, parked, 10_000, bytes).FindObstacle("acme", 500) ?? "");
+    [InlineData("Suspended", 1, 0, 0, 500, "suspended")]
+    [InlineData("Cancelled", 0, 0, 0, 0, "cancelled")]
+    [InlineData("Idle", 3_000, 3_000, 2_000, 2_500_000, "half.*3,000 deferred, 2,000 parked")]
+    [InlineData("Idle", 0, 0, 140, 8_388_200, "half")]
+    [InlineData("Idle", 3_000, 3_000, 1_999, 2_500_000, "^$")]
+    [InlineData("Waiting", 5_000, 0, 0, 2_500_000, "^$")]
+    public void Import_stops_only_if_waiting_cannot_make_room(
+        string phase, int queued, int deferred, int parked, int bytes, string obstacle) =>
+        Assert.Matches(obstacle, new QueueShare(phase, queued, deferred, parked, 10_000, bytes).FindObstacle("acme", 500) ?? "");
 
     private static string Line(string id, string completedAt = "2020-03-01T10:00:00Z") =>
         $$$"""{"event_id":"{{{id}}}","payload":{"user":{"id":"1","name":"Zoë"},"lesson":{"id":"2","title":"Safety"},"""

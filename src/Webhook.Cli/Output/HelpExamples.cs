@@ -31,6 +31,8 @@ internal static class HelpExamples
         "webhook subscription replay acme --all",
         "webhook subscription replay acme --event event-1",
         "webhook subscription replay acme --since 2h --dry-run",
+        "webhook subscription replays acme",
+        "webhook subscription replays acme --continue 5f3a9c1e",
         "webhook subscription test acme",
         "webhook subscription test acme --type course.completed",
         "webhook subscription check acme",

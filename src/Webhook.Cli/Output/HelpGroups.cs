@@ -11,7 +11,7 @@ internal static class HelpGroups
     [
         new("Set up an endpoint", ["set", "secret", "preview", "test", "check"]),
         new("See what is happening", ["list", "show", "attempts"]),
-        new("Control delivery", ["pause", "resume", "replay", "cancel", "remove"]),
+        new("Control delivery", ["pause", "resume", "replay", "replays", "cancel", "remove"]),
         new("Handle rejected events", ["rejections", "resolve"]),
         new("Give the customer access", ["link", "unlink", "contact", "verify-contact"]),
         new("Import and export", ["import", "export"]),

@@ -3,6 +3,7 @@ using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Sweeps;
@@ -34,6 +35,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         LinkRevocations.Definition,
         SignOutTable.Definition,
         AuditTable.Definition,
+        ReplayTable.Definition,
         CustomerOutageTable.Definition,
         ContactTable.Definition,
         JournalHealthCheck.Table,

@@ -13,7 +13,7 @@ namespace Webhook.Cluster.Operations;
 internal sealed class EventOperations(
     OperationRunner runner, SubscriptionClient client, EventSearch search, RefusedEvents refused, StatementReader statements,
     Replayer replayer, RejectionSearch rejections, RecentEvents recent, EventCounter counter,
-    TransformationScheduler transformations, DeliveryPolicy policy, AuditTable audit, TimeProvider clock)
+    TransformationScheduler transformations, DeliveryPolicy policy, ReplayTracker replays)
 {
     public Task<Result<EventList>> ListAsync(
         Caller caller, OperationTarget target, EventFilter filter, long? after, int limit, CancellationToken cancellation) =>
@@ -100,16 +100,17 @@ internal sealed class EventOperations(
     public Task<Result<Replayed>> ReplayAsync(
         Caller caller, OperationTarget target, IReadOnlyList<string> references, CancellationToken cancellation = default) =>
         RunReplayAsync(
-            caller, target, nameOnPage: null, progress => replayer.ByIdAsync(target.Id, references, cancellation, progress));
+            caller, Operation.Replay, target, progress => replayer.ByIdAsync(target.Id, references, cancellation, progress));
 
     public Task<Result<Replayed>> ReplayParkedAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
-        RunReplayAsync(caller, target, "replay of all parked", _ => replayer.AllParkedAsync(target.Id, cancellation));
+        RunReplayAsync(
+            caller, NameReplay(target, "replay of all parked"), target, _ => replayer.AllParkedAsync(target.Id, cancellation));
 
     public Task<Result<Replayed>> ReplayBetweenAsync(
         Caller caller, OperationTarget target, ReplayRange range, CancellationToken cancellation = default) =>
         RunReplayAsync(
-            caller, target, "replay of a time range",
+            caller, NameReplay(target, "replay of a time range"), target,
             progress => replayer.BetweenAsync(target.Id, range, cancellation, progress));
 
     /// <summary>A dry run of <see cref="ReplayBetweenAsync"/>.</summary>
@@ -119,15 +120,20 @@ internal sealed class EventOperations(
             caller, Operation.Replay.AsDryRun(), target,
             () => replayer.CountBetweenAsync(target.Id, range, cancellation, Replayer.MaxDryRunCount));
 
-    /// <summary>Returns the latest audit entry about a replay, or none if there was no replay within a day.</summary>
-    public Task<Result<IReadOnlyList<AuditEntry>>> FindLastReplayAsync(
-        Caller caller, OperationTarget target, CancellationToken cancellation) =>
-        ViewAsync<IReadOnlyList<AuditEntry>>(caller, target, async () =>
-        {
-            var latest = await audit.PageAsync(target.Id, clock.GetUtcNow().AddDays(-1), null, null, limit: 100, cancellation);
-            var replays = latest.Changes.Where(e => e.Change.StartsWith(Operation.Replay.Name!, StringComparison.Ordinal));
-            return new Result<IReadOnlyList<AuditEntry>>([.. replays.Take(1)]);
-        });
+    public Task<Result<ReplayList>> ListReplaysAsync(Caller caller, OperationTarget target, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => replays.ListAsync(target.Id, cancellation));
+
+    public Task<Result<Replayed>> ContinueReplayAsync(
+        Caller caller, OperationTarget target, string replayId, CancellationToken cancellation = default) =>
+        RunReplayAsync(
+            caller, Operation.ContinueReplay, target,
+            progress => replayer.ContinueAsync(target.Id, replayId, progress, cancellation));
+
+    public Task<Result<ReplayStatus>> DismissReplayAsync(
+        Caller caller, OperationTarget target, string replayId, CancellationToken cancellation = default) =>
+        runner.RunAsync(
+            caller, Operation.DismissReplay, target, () => replays.DismissAsync(target.Id, replayId, cancellation),
+            dismissed => Operation.DismissReplay with { Detail = $"events: {dismissed.Queued}" });
 
     /// <summary>Counts a range of <see cref="MissedEvents"/>. Roles that cannot replay need to see the deadline too.</summary>
     public Task<Result<Replayed>> CountMissedAsync(
@@ -173,17 +179,22 @@ internal sealed class EventOperations(
         where T : class => runner.RunAsync(caller, Operation.ViewEvents, target, read);
 
     /// <summary>Released audit logs name the kind of replay only if it was started on a subscription's page.</summary>
+    private static Operation NameReplay(OperationTarget target, string nameOnPage) =>
+        target.Shown is null ? Operation.Replay : Operation.Replay with { Name = nameOnPage };
+
     private async Task<Result<Replayed>> RunReplayAsync(
-        Caller caller, OperationTarget target, string? nameOnPage, Func<ReplayProgress, Task<Result<Replayed>>> replay)
+        Caller caller, Operation operation, OperationTarget target, Func<ReplayProgress, Task<Result<Replayed>>> replay)
     {
-        var operation = Operation.Replay with { Name = (target.Shown is null ? null : nameOnPage) ?? Operation.Replay.Name };
         var progress = new ReplayProgress();
         // The request or the session may be over when the replay ends.
         var user = await caller.GetUserAsync();
         var starter = caller with { GetUserAsync = () => Task.FromResult(user) };
         var result = await runner.RunAsync(
             caller, operation, target, () => replay(progress),
-            done => operation with { Detail = progress.Background is null ? $"events: {done.Queued}" : ReplayEnd.Pending });
+            done => operation with
+            {
+                Detail = progress.Background is null ? $"events: {done.Queued}" : "continues in the background",
+            });
         if (progress.Background is { } background)
         {
             _ = RecordWhenDoneAsync(background);
@@ -199,8 +210,12 @@ internal sealed class EventOperations(
 
         Task RecordEndAsync(CommandRejected? stop)
         {
-            var end = new ReplayEnd(progress.Queued, stop is null ? progress.ToReply().Detail : progress.DescribeStop(stop));
-            var entry = operation with { Name = stop is null ? ReplayEnd.Finished : ReplayEnd.Stopped, Detail = end.Format() };
+            var note = stop is null ? progress.ToReply().Detail : progress.DescribeStop(stop);
+            var entry = operation with
+            {
+                Name = stop is null ? "replay finished" : "replay stopped",
+                Detail = note is null ? $"events: {progress.Queued}" : $"events: {progress.Queued}; {note}",
+            };
             return runner.RecordPartAsync(starter, entry, target.Id, isConfirmed: stop?.Reason != CommandError.Unavailable);
         }
     }

@@ -32,6 +32,8 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation Test = new("test", Policies.Troubleshoot);
     public static readonly Operation Check = new("check", Policies.Troubleshoot);
     public static readonly Operation Replay = new("replay", Policies.Troubleshoot);
+    public static readonly Operation ContinueReplay = Replay with { Name = "replay continued" };
+    public static readonly Operation DismissReplay = Replay with { Name = "replay dismissed" };
     public static readonly Operation Drop = new("drop", Policies.Operate) { AllowsCancelled = true };
     public static readonly Operation ResolveRejections = new("resolve rejections", Policies.Operate);
 

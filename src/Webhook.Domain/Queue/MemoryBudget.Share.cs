@@ -71,6 +71,20 @@ public sealed partial class MemoryBudget
         public bool MayGrowBacklog(SubscriptionCommand command, long backlogBytes) =>
             !(budget.IsUsedUp || budget.IsLarge(backlogBytes)) || FreesMemory(command);
 
+        /// <summary>
+        /// Whether a replay may queue another event. Replays stop short of the memory use at which new events are rejected. An
+        /// empty queue may always take one event, so that other subscriptions' backlogs cannot stall a replay.
+        /// </summary>
+        public bool MayReplay(ReplayDeliveredEvent replay, EventQueue held)
+        {
+            if (isExempt || budget.Used < LargeReplayLimit || held.Queued.IsEmpty)
+            {
+                return true;
+            }
+
+            return !budget.IsLargeOnceScarce(Bytes) && (!replay.IsInRange || budget.Used < SmallReplayLimit);
+        }
+
         /// <summary>Whether the window may be loaded or grow for this event.</summary>
         public bool MayGrowWindow(AcceptEvent accept) => !budget.AreWindowsUsedUp || FreesMemory(accept);
 

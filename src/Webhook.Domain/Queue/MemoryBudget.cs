@@ -50,6 +50,12 @@ public sealed partial class MemoryBudget(
 
     private const double WindowHardLimit = 1.5;
 
+    /// <summary>From this fraction of the events' budget on, replays build no large backlog.</summary>
+    private const double LargeReplayLimit = 0.25;
+
+    /// <summary>From this fraction on, time ranges queue one event at a time, because many small backlogs add up too.</summary>
+    private const double SmallReplayLimit = 0.375;
+
     private readonly Lock _lock = new();
 
     private readonly RecoveryQueue _urgent = new(WindowHardLimit);

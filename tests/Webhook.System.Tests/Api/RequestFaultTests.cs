@@ -146,6 +146,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
             ("POST", "/v1/subscriptions/type-1/pause", null, "subscription-cancelled"),
             ("POST", "/v1/cluster/leave", """{"address":"127.0.0.1:1"}""", "member-not-found"),
             ("POST", "/v1/outboxes/unknown/retire", "{}", "outbox-not-found"),
+            ("POST", "/v1/subscriptions/type-1/replays/5f3a9c1e/continue", "{}", "replay-not-found"),
         })
         {
             var (_, problem) = await _node.CallAsync(new HttpMethod(method), path, body);

@@ -11,7 +11,7 @@ public sealed class LastReplayTests(Chromium chromium) : IClassFixture<Chromium>
     private const string Path = "/v1/subscriptions/customer-1";
 
     [Fact]
-    public async Task The_event_list_shows_how_a_background_replay_ended_even_after_a_reload()
+    public async Task The_event_list_shows_how_a_background_replay_ended_and_continues_or_dismisses_it()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync("--Webhook:Delivery:OutboxLimit=6");
@@ -36,6 +36,19 @@ public sealed class LastReplayTests(Chromium chromium) : IClassFixture<Chromium>
         await OpenEventsAsync(window, "customer-1");
         await window.SaysAsync("after queueing 3 events");
         await window.AssertAccessibleAsync();
+
+        await node.OkAsync(HttpMethod.Post, $"{Path}/resume");
+        await AwaitDeliveriesAsync(13);
+        await window.By(AriaRole.Button, "Continue replay").ClickAsync();
+        await window.SaysAsync("5 events queued.");
+        await AwaitDeliveriesAsync(15);
+
+        await node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        await ReplayAsync();
+        await window.OpenDialogAsync("Dismiss replay");
+        await window.LeaveDialogAsync("Dismiss");
+        await window.SaysAsync("Replay dismissed.");
+        await Assertions.Expect(window.Text("after queueing 3 events")).ToHaveCountAsync(0);
 
         Task AwaitDeliveriesAsync(int count) =>
             node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == count, "all are delivered");

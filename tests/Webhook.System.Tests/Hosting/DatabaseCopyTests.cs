@@ -3,6 +3,7 @@ using LinqToDB.Data;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Tests.Released;
@@ -25,8 +26,9 @@ public sealed class DatabaseCopyTests : IDisposable
     [InlineData(DatabaseProvider.MySql)]
     public async Task Every_value_arrives_in_a_migrated_database_and_the_source_is_unchanged(string provider)
     {
-        // The other tests copy the released database as it is, without this table.
+        // The other tests copy the released database as it is, without these tables.
         await _source.OpenDatabase().EnsureAsync(SignOutTable.Definition);
+        await new ReplayTable(_source.OpenDatabase()).TrySaveAsync(new StoredReplay { Subscription = "a", Id = "1" });
         // These rows are only in the write-ahead log, as after a crash.
         await ChangeSourceAsync("""
             INSERT INTO webhook_links VALUES ('a', 1), ('A', 2);

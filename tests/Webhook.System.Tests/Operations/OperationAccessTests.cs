@@ -79,7 +79,7 @@ public sealed class OperationAccessTests : IAsyncLifetime
         Add("customer support helpdesk operator", (c, s) => events.ListRefusedAsync(c, s, 1, default));
         Add("customer support helpdesk operator", (c, s) => events.ListRecentAsync(c, s, default));
         Add("customer support helpdesk operator", (c, s) => events.ListParkedIdsAsync(c, s, default));
-        Add("customer support helpdesk operator", (c, s) => events.FindLastReplayAsync(c, s, default));
+        Add("customer support helpdesk operator", (c, s) => events.ListReplaysAsync(c, s, default));
         Add("customer support helpdesk operator", (c, s) => events.OpenStatementAsync(c, s, since, until, default));
 
         Add("customer helpdesk operator", (c, s) => subscriptions.ResumeAsync(c, s));
@@ -87,6 +87,8 @@ public sealed class OperationAccessTests : IAsyncLifetime
         Add("customer helpdesk operator", (c, s) => subscriptions.CheckAsync(c, s));
         Add("customer helpdesk operator", (c, s) => events.ReplayAsync(c, s, ["event-1"]));
         Add("customer helpdesk operator", (c, s) => events.ReplayParkedAsync(c, s));
+        Add("customer helpdesk operator", (c, s) => events.ContinueReplayAsync(c, s, "5f3a9c1e"));
+        Add("customer helpdesk operator", (c, s) => events.DismissReplayAsync(c, s, "5f3a9c1e"));
         Add("customer helpdesk operator", (c, s) => events.ReplayBetweenAsync(c, s, new(since, until)));
         Add("customer helpdesk operator", (c, s) => events.CountBetweenAsync(c, s, new(since, until), default));
 

@@ -34,8 +34,8 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
             [
                 "journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch",
                 "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe",
-                "webhook_rejection_counts", "webhook_rejections", "webhook_sign_outs", "webhook_subscriptions", "webhook_sweeps",
-                "webhook_totals"
+                "webhook_rejection_counts", "webhook_rejections", "webhook_replays", "webhook_sign_outs",
+                "webhook_subscriptions", "webhook_sweeps", "webhook_totals"
             ],
             (await connection.QueryToListAsync<string>("SHOW TABLES")).Order(StringComparer.Ordinal));
 

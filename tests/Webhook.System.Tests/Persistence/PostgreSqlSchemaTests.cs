@@ -24,8 +24,8 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
             [
                 "journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch",
                 "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe",
-                "webhook_rejection_counts", "webhook_rejections", "webhook_sign_outs", "webhook_subscriptions", "webhook_sweeps",
-                "webhook_totals"
+                "webhook_rejection_counts", "webhook_rejections", "webhook_replays", "webhook_sign_outs",
+                "webhook_subscriptions", "webhook_sweeps", "webhook_totals"
             ],
             (await connection.QueryToListAsync<string>("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public'")).Order(StringComparer.Ordinal));
         // The key that rejects a second writer of a subscription.

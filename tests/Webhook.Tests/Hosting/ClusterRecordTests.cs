@@ -256,6 +256,8 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(
             ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-2", Payload) { IsInRange = true, After = "event-1" }, "range");
         GoldenFile.Check(
+            ClusterRecords.Table, "cluster", new ReplayDeliveredEvent(Id, "event-2", Payload) { Generation = 2 }, "generation");
+        GoldenFile.Check(
             ClusterRecords.Table,
             "cluster",
             new ReplayDeliveredEvent(Id, "event-1", Payload) { ReadAt = 9, AcceptedAt = At, Number = 7 },

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
@@ -74,6 +75,27 @@ public sealed class NodeTablesTests : IDisposable
         await links.RevokeAsync("a", default);
         Assert.Equal(43_260, await links.ReadAsync("a"));
         Assert.False(await links.WasInvitedAsync("A", default));
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task A_replay_is_written_and_deleted_only_by_its_latest_run(string provider)
+    {
+        var table = new ReplayTable(await AnyDatabase.OpenAsync(provider, _folder));
+        var first = new StoredReplay { Subscription = "a", Id = "1", Run = 1, NodeUid = 7, Until = Noon.UtcTicks };
+        var second = first with { Run = 2, NodeUid = 8, Reason = "Paused.", PositionOffset = int.MinValue };
+        Assert.True(await table.TrySaveAsync(first));
+        Assert.True(await table.TrySaveAsync(second));
+        Assert.True(await table.TrySaveAsync(second));
+
+        Assert.False(await table.TrySaveAsync(first));
+        Assert.False(await table.TrySaveAsync(second with { NodeUid = 9 }));
+        await table.DeleteAsync(first);
+        Assert.Equal([second], await table.ListAsync("a", default));
+        Assert.Empty(await table.ListAsync("A", default));
+
+        await table.DeleteAsync(second);
+        Assert.Empty(await table.ListAsync("a", default));
     }
 
     [Theory]

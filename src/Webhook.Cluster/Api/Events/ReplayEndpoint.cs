@@ -9,10 +9,11 @@ using static Webhook.Cluster.Api.Events.EventSelection;
 
 namespace Webhook.Cluster.Api.Events;
 
-/// <summary><c>POST /v1/subscriptions/{id}/replay</c>: replays events by id, by time range, or all parked events.</summary>
+/// <summary>Replays events by id, by time range, or all parked events, and manages the replays of time ranges.</summary>
 internal static class ReplayEndpoint
 {
-    public static void Map(IEndpointRouteBuilder routes) =>
+    public static void Map(IEndpointRouteBuilder routes)
+    {
         routes.MapPost("/{id}/replay", ReplayAsync)
             .WithName("ReplayEvents").Requires(Operation.Replay)
             .WithSummary("Replay events")
@@ -21,9 +22,40 @@ internal static class ReplayEndpoint
                     + "`\"all\": true`, or a time range with `since` and `until`. A time range includes delivered and "
                     + "filtered events, and applies the current filter. Add `only_filtered` to replay only the events that a "
                     + "filter left out, or `dry_run` to only count them. A time range leaves half of the queue free for new "
-                    + "events. If it stops early, the error or the audit log says how far it got.")
+                    + "events. If it stops early, the subscription's list of replays says how far it got.")
             .Accepts<ReplayBody>("application/json").Produces<Replayed>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
+        routes.MapGet("/{id}/replays", ListAsync)
+            .WithName("ListReplays").Requires(Operation.ViewEvents)
+            .WithSummary("List time range replays")
+            .WithDescription(
+                "Returns the replays that are running or unfinished, and the latest that has finished. A stopped or interrupted "
+                    + "replay stays until it is continued or dismissed, or the subscription is cancelled.")
+            .Produces<ReplayList>().ProducesProblem(StatusCodes.Status404NotFound);
+        routes.MapPost("/{id}/replays/{replayId}/continue", ContinueAsync)
+            .WithName("ContinueReplay").Requires(Operation.ContinueReplay)
+            .WithSummary("Continue a replay")
+            .WithDescription("Queues the rest of a stopped or interrupted replay. The counts include its earlier runs.")
+            .Produces<Replayed>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
+        routes.MapDelete("/{id}/replays/{replayId}", DismissAsync)
+            .WithName("DismissReplay").Requires(Operation.DismissReplay)
+            .WithSummary("Dismiss a replay")
+            .WithDescription("Forgets a replay that is not running, and returns its last status. Queued events stay queued.")
+            .Produces<ReplayStatus>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status409Conflict);
+    }
+
+    private static async Task<IResult> ListAsync(string id, HttpContext context, Caller caller, EventOperations operations) =>
+        ApiResults.From(await operations.ListReplaysAsync(caller, id, context.RequestAborted));
+
+    private static async Task<IResult> ContinueAsync(
+        string id, string replayId, HttpContext context, Caller caller, EventOperations operations) =>
+        ApiResults.From(await operations.ContinueReplayAsync(caller, id, replayId, context.RequestAborted));
+
+    private static async Task<IResult> DismissAsync(
+        string id, string replayId, HttpContext context, Caller caller, EventOperations operations) =>
+        ApiResults.From(await operations.DismissReplayAsync(caller, id, replayId, context.RequestAborted));
 
     private static async Task<IResult> ReplayAsync(string id, HttpContext context, Caller caller, EventOperations operations)
     {

@@ -70,7 +70,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
     {
         if (replayed.HasMore)
         {
-            // A count would be out of date within a second. LastReplay shows the final count.
+            // A count would be out of date within a second. RangeReplays shows the final count.
             return new(Severity.Info, "Replay started in the background. Its status and final count appear with the events.");
         }
 

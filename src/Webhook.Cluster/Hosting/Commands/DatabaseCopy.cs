@@ -6,6 +6,7 @@ using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Sweeps;
@@ -34,7 +35,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         .. TableCopy.JournalTables.ExceptBy(LeftOut, table => table.Name),
         SubscriptionListTable.Definition, RejectionTable.Definition, RejectionCounts.Definition, HashKeys.Definition,
         SweepTable.Definition, CheckpointTable.Definition, LinkRevocations.Definition, AuditTable.Definition,
-        CustomerOutageTable.Definition, ContactTable.Definition, SignOutTable.Definition,
+        CustomerOutageTable.Definition, ContactTable.Definition, SignOutTable.Definition, ReplayTable.Definition,
     ];
 
     public IDatabaseVerifier Verifier { get; } = Node.CreateVerifier(options, source.Folder);
@@ -110,8 +111,10 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         var counts = new Dictionary<string, long>();
         foreach (var table in Copied)
         {
-            // compat: 0.20
-            if (table == SignOutTable.Definition && !await reader.HasTableAsync(table.Name, cancellation))
+            // compat: 0.21
+            // 0.21.0 has no table of replays, and older versions have no table of sign-outs either.
+            if ((table == SignOutTable.Definition || table == ReplayTable.Definition)
+                && !await reader.HasTableAsync(table.Name, cancellation))
             {
                 continue;
             }

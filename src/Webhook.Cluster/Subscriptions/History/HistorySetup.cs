@@ -12,5 +12,7 @@ internal static class HistorySetup
         .AddSingleton<RecentEvents>()
         .AddSingleton<RefusedEvents>()
         .AddSingleton<Replayer>()
+        .AddSingleton<ReplayTable>()
+        .AddSingleton<ReplayTracker>()
         .AddSingleton<StatementReader>();
 }

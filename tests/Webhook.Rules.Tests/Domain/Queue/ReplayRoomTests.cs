@@ -82,6 +82,46 @@ public class ReplayRoomTests
         Assert.Equal((Phase.Suspended, posts), (subscription.Phase, subscription.Posts.Count));
     }
 
+    [Theory]
+    [InlineData(2, true)]
+    [InlineData(200, true)]
+    [InlineData(2, false)]
+    public void Replays_together_leave_the_memory_in_which_a_large_backlog_accepts_new_events(int count, bool isInRange)
+    {
+        var memory = new MemoryBudget(8_000_000);
+        var backlog = TestSubscription.Active(memory: memory);
+        backlog.Accept("large", new byte[60_000]);
+        var replayed = Enumerable.Range(0, count).Select(_ => TestSubscription.Active(memory: memory)).ToList();
+
+        foreach (var subscription in replayed)
+        {
+            var number = 0;
+            object? reply;
+            do
+            {
+                reply = subscription.Do(InRange($"old-{number++}") with { Payload = new byte[2_000], IsInRange = isInRange });
+            }
+            while (reply is Replayed);
+
+            Assert.NotEmpty(subscription.QueuedIds);
+            Assert.Equal(isInRange, ReplayRules.NoRoomYet.Equals(reply));
+        }
+
+        Assert.All(replayed.Append(backlog), subscription => Assert.IsType<Accepted>(subscription.Accept("new")));
+    }
+
+    [Fact]
+    public void A_range_that_lacks_memory_stops_if_the_subscription_is_paused()
+    {
+        var subscription = TestSubscription.Active(memory: new MemoryBudget(200_000));
+        subscription.Pause();
+        subscription.Accept("large", new byte[60_000]);
+
+        var rejected = Assert.IsType<CommandRejected>(subscription.Do(InRange("old")));
+
+        Assert.Matches("memory.*paused", rejected.Detail);
+    }
+
     private static ReplayDeliveredEvent InRange(string eventId) =>
         new(TestSubscription.Id, eventId, "{}"u8.ToArray()) { IsInRange = true };
 }

@@ -36,6 +36,7 @@ public sealed class ReplayOutcomeTests(SharedNode shared) : IClassFixture<Shared
         var request = JsonSerializer.Serialize(new { since = rest[1].Value, until = rest[2].Value });
         await _node.OkAsync(HttpMethod.Post, $"{path}/replay", request);
         await _node.AwaitAsync(id, view => view.GetProperty("undelivered").GetInt32() == 0, "the queue is empty");
+        Assert.Single((await _node.GetAsync($"{path}/replays")).GetProperty("replays").EnumerateArray());
         Assert.Equal(["a", "b", "c", "new", "d", "e", "f"], endpoint.All.Skip(Events.Length).Select(post => post.WebhookId));
     }
 
@@ -97,12 +98,6 @@ public sealed class ReplayOutcomeTests(SharedNode shared) : IClassFixture<Shared
         Assert.Equal("""{"dropped":1,"not_found":["undelivered"]}""", $"{reply}");
         Assert.Equal(1, (await _node.GetAsync(stored.Path)).GetProperty("undelivered").GetInt32());
     }
-
-    [Theory]
-    [InlineData("events: 7, link issued by staff", null)]
-    [InlineData("events: 7; Paused, so wait. Then retry., link issued by staff.", "Paused, so wait. Then retry.")]
-    public void A_page_does_not_show_whose_key_issued_a_link(string detail, string? note) =>
-        Assert.Equal(new ReplayEnd(7, note), ReplayEnd.Parse(detail));
 
     private static async Task DeliverAsync(ApiNode node, string id, ScriptedEndpoint endpoint)
     {

@@ -20,12 +20,16 @@ internal sealed class FollowUpScan(JournalReader journal, string id, GenerationS
     public async Task<RemovedEvents> FindRemovedAsync(long from, CancellationToken cancellation)
     {
         var removed = new RemovedEvents();
+        await AddRemovedAsync(removed, from, cancellation);
+        return removed;
+    }
+
+    public async Task AddRemovedAsync(RemovedEvents removed, long from, CancellationToken cancellation)
+    {
         await foreach (var row in ReadAsync(from, Drops, cancellation))
         {
             removed.Add(row);
         }
-
-        return removed;
     }
 
     /// <summary>Streams the follow-ups since record <paramref name="from"/> that have these manifests, newest first.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -9,12 +10,33 @@ public sealed class ReplayProgress
 {
     private readonly ConcurrentDictionary<(string EventId, long Number), bool> _expired = new();
 
+    /// <summary>Boxed, so that the thread that stores the position never reads half of a change.</summary>
+    private volatile StrongBox<ReplayPosition> _position = new();
+
     public int Queued { get; set; }
 
     public int AlreadyQueued { get; set; }
 
     /// <summary>The part of a time range that may have events which are not queued yet; null for a replay by id.</summary>
     public ReplayRange? Rest { get; set; }
+
+    /// <summary>The id of a time range's stored status; null until the replay has begun.</summary>
+    public string? ReplayId { get; set; }
+
+    /// <summary>The event of a time range up to which nothing is left to queue.</summary>
+    public ReplayPosition Position
+    {
+        get => _position.Value;
+        set => _position = new(value);
+    }
+
+    /// <summary>Whether another node has continued the replay, because it took this node for gone.</summary>
+    public bool IsTakenOver { get; set; }
+
+    /// <summary>How many expired events the earlier runs of a continued replay have counted.</summary>
+    public int ExpiredEarlier { get; set; }
+
+    public int Expired => Math.Min(ExpiredEarlier + _expired.Count, Replayer.MaxCount);
 
     /// <summary>Why the replay stopped before its request ended; null if it did not.</summary>
     public CommandRejected? Stop { get; private set; }
@@ -57,6 +79,14 @@ public sealed class ReplayProgress
         };
     }
 
+    /// <summary>Says what a replay did not queue, followed by <paramref name="more"/>; null if there is nothing to say.</summary>
+    public static string? Describe(Replayed replayed, string? more)
+    {
+        string?[] notes = [DescribeAlreadyQueued(replayed), DescribeExpired(replayed), DescribeFiltered(replayed), more];
+        var detail = string.Join(' ', notes.OfType<string>());
+        return detail.Length > 0 ? detail : null;
+    }
+
     public void Add(Replayed reply)
     {
         Queued += reply.Queued;
@@ -66,15 +96,15 @@ public sealed class ReplayProgress
     /// <summary>Says why the replay stopped, and how to continue it.</summary>
     public string DescribeStop(CommandRejected reason)
     {
-        if (Rest is not { } rest || Queued + AlreadyQueued == 0)
+        if (Rest is not { } rest || Queued + AlreadyQueued == 0 || IsTakenOver || reason == ReplayRules.Ended)
         {
             return reason.Detail;
         }
 
         // The format cuts off ticks, which must not shorten the range.
         var until = rest.Until.AddTicks(TimeSpan.TicksPerMillisecond - 1);
-        return $"{reason.Detail} To queue the rest, repeat the replay from {rest.Since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff}Z "
-            + $"until {until.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff}Z.";
+        return $"{reason.Detail} To queue the rest, continue the replay {ReplayId}, or replay the range "
+            + $"from {rest.Since.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff}Z until {until.UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff}Z.";
     }
 
     /// <summary>Notes the reason for an early stop, and returns it with how far the replay got.</summary>
@@ -101,14 +131,12 @@ public sealed class ReplayProgress
         var reply = new Replayed(Queued, [])
         {
             AlreadyQueued = AlreadyQueued,
-            Expired = _expired.Count,
+            Expired = Expired,
             Filtered = Filtered,
             UncountedUntil = UncountedUntil,
             OldestFilteredAt = OldestFilteredAt,
             HasMore = more is not null,
         };
-        string?[] notes = [DescribeAlreadyQueued(reply), DescribeExpired(reply), DescribeFiltered(reply), more];
-        var detail = string.Join(' ', notes.OfType<string>());
-        return reply with { Detail = detail.Length > 0 ? detail : null };
+        return reply with { Detail = Describe(reply, more) };
     }
 }

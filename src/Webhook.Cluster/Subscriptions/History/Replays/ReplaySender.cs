@@ -25,6 +25,11 @@ internal sealed class ReplaySender(
     /// </summary>
     private static readonly TimeSpan BackgroundTimeout = TimeSpan.FromMinutes(2);
 
+    /// <summary>How long background replays wait for a reply before they check whether the command was lost.</summary>
+    private static readonly TimeSpan LossCheckInterval = TimeSpan.FromSeconds(2);
+
+    private static readonly CommandRejected Lost = new(CommandError.Unavailable, null, SubscriptionClient.TimeoutDetail);
+
     /// <summary>Retries per event, one second apart, while the subscription is moving or the database is unavailable.</summary>
     private const int MaxRetries = 60;
 
@@ -50,6 +55,9 @@ internal sealed class ReplaySender(
     /// <summary>Called for each event that was queued, or that was in the queue already.</summary>
     public Action<EventAccepted>? OnQueued { get; init; }
 
+    /// <summary>The subscription's generation when a time range replay began.</summary>
+    public int? Generation { get; init; }
+
     private bool IsRange => progress.Rest is not null;
 
     /// <returns>The rejection that stopped the replay or that names skipped events; null if all were queued.</returns>
@@ -57,16 +65,21 @@ internal sealed class ReplaySender(
     {
         await foreach (var batch in events.Chunk(MaxInFlight))
         {
+            _stop ??= progress.IsTakenOver ? ReplayTracker.TakenOver : null;
             if (_stop is null)
             {
-                // An exception leaves this estimate.
-                SetRest(Earlier(_firstLeft, batch[0].At) - MaxDisorder);
-                await SendAsync(batch);
+                if (IsRange)
+                {
+                    // An exception leaves this estimate.
+                    SetRest(Earlier(_firstLeft, batch[0].Position.At) - MaxDisorder);
+                }
+
+                await SendAsync(Array.FindAll(batch, e => !IsRemoved(e.Event.EventId, e.Event.At)));
             }
-            else if (IsRange && batch[0].At - MaxDisorder <= _firstLeft)
+            else if (IsRange && batch[0].Position.At - MaxDisorder <= _firstLeft)
             {
                 // Read on, to find where the rest of the range starts.
-                _firstLeft = Earlier(_firstLeft, batch.Min(e => e.At));
+                _firstLeft = Earlier(_firstLeft, batch.Min(e => e.Position.At));
             }
             else
             {
@@ -92,13 +105,14 @@ internal sealed class ReplaySender(
     {
         var commands = Array.ConvertAll(batch, e => new ReplayDeliveredEvent(id, e.Event.EventId, e.Event.Payload)
         {
-            ReadAt = readAt,
+            ReadAt = _removals.CheckedAt,
+            Generation = Generation,
             AcceptedAt = e.Event.At == default ? null : e.Event.At,
             Number = e.Event.Number,
             IsInRange = IsRange,
         });
         var chained = commands.Select((c, i) => IsRange && i > 0 ? c with { After = commands[i - 1].EventId } : c);
-        var replies = await Task.WhenAll(chained.Select(AskAsync));
+        var replies = await AskAsync(chained);
         for (var i = 0; i < batch.Length; i++)
         {
             // After a stop, the remaining replies still count.
@@ -112,12 +126,17 @@ internal sealed class ReplaySender(
                 progress.Add(done);
                 OnQueued?.Invoke(batch[i].Event);
             }
+
+            if (_stop is null && _skipped.Count == 0)
+            {
+                progress.Position = batch[i].Position;
+            }
         }
     }
 
     private void NoteRejection(ReplayableEvent left, CommandRejected rejection)
     {
-        _firstLeft = Earlier(_firstLeft, left.At);
+        _firstLeft = Earlier(_firstLeft, left.Position.At);
         if (rejection == ReplayRules.IdInUse)
         {
             _skipped.Add(left.Event.Number);
@@ -128,8 +147,28 @@ internal sealed class ReplaySender(
         }
     }
 
-    private Task<Result<Replayed>> AskAsync(ReplayDeliveredEvent command) =>
-        client.AskAsync(command, CancellationToken.None, IsRange ? BackgroundTimeout : null);
+    private bool IsRemoved(string eventId, DateTimeOffset? acceptedAt) =>
+        readAt is { } record && _removals.Events.Contains(eventId, acceptedAt, record);
+
+    private async Task<Result<Replayed>[]> AskAsync(IEnumerable<ReplayDeliveredEvent> commands)
+    {
+        var asks = commands.Select(c => client.AskAsync(c, CancellationToken.None, IsRange ? BackgroundTimeout : null)).ToArray();
+        var all = Task.WhenAll(asks);
+        var isOvertaken = false;
+        while (IsRange && await Task.WhenAny(all, Task.Delay(LossCheckInterval)) != all)
+        {
+            if (isOvertaken)
+            {
+                return Array.ConvertAll<Task<Result<Replayed>>, Result<Replayed>>(
+                    asks, ask => ask.IsCompletedSuccessfully ? ask.Result : Lost);
+            }
+
+            // A subscription replies in order. If it replies to a later command, the earlier ones have died with its node.
+            isOvertaken = await client.ConfirmStateAsync(id, CancellationToken.None) is null;
+        }
+
+        return await all;
+    }
 
     /// <summary>Repeats a command until its reply is final. An event that was removed meanwhile is not found.</summary>
     private async Task<Result<Replayed>> SettleAsync(ReplayDeliveredEvent command, Result<Replayed> reply)
@@ -143,6 +182,11 @@ internal sealed class ReplaySender(
                 return ShuttingDown;
             }
 
+            if (progress.IsTakenOver)
+            {
+                return ReplayTracker.TakenOver;
+            }
+
             if (rejection == ReplayRules.NoRoomYet)
             {
                 // The first attempt may only have lacked its predecessor.
@@ -151,7 +195,7 @@ internal sealed class ReplaySender(
             }
             else if (rejection == ReplayRules.Outdated && await CatchUpWithRemovalsAsync(command))
             {
-                if (_removals.Events.Contains(command.EventId, command.AcceptedAt, readAt!.Value))
+                if (IsRemoved(command.EventId, command.AcceptedAt))
                 {
                     return new Replayed(0, [command.EventId]);
                 }
@@ -168,14 +212,15 @@ internal sealed class ReplaySender(
             }
             else if (rejection.Reason == CommandError.Unavailable && IsRange && retries++ < MaxRetries)
             {
-                await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
+                // The first attempt may have failed long ago, together with the rest of its batch.
+                await Task.Delay(TimeSpan.FromSeconds(retries == 1 ? 0 : 1), CancellationToken.None);
             }
             else
             {
                 break;
             }
 
-            reply = await AskAsync(command);
+            reply = (await AskAsync([command]))[0];
         }
 
         return reply;

@@ -1,0 +1,81 @@
+using LinqToDB;
+using LinqToDB.Async;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Subscriptions.History;
+
+/// <summary>
+/// Stores the status of time range replays. Every method throws a database fault if the database is unavailable. A failover
+/// needs no repair, because an older position only repeats some events.
+/// </summary>
+public sealed class ReplayTable(Database database)
+{
+    internal const string Name = "webhook_replays";
+
+    internal static readonly TableDefinition Definition = new(Name, engine =>
+        $"""
+        subscription {engine.IdType} NOT NULL,
+        id {engine.IdType} NOT NULL,
+        generation int NOT NULL,
+        run int NOT NULL,
+        node {engine.LongTextType} NOT NULL,
+        node_uid bigint NOT NULL,
+        state {engine.ShortTextType} NOT NULL,
+        reason {engine.LongTextType},
+        in_background int NOT NULL,
+        range_since bigint NOT NULL,
+        range_until bigint NOT NULL,
+        only_filtered int NOT NULL,
+        rest_since bigint NOT NULL,
+        position_record bigint NOT NULL,
+        position_offset bigint NOT NULL,
+        position_at bigint NOT NULL,
+        queued int NOT NULL,
+        already_queued int NOT NULL,
+        expired int NOT NULL,
+        filtered int NOT NULL,
+        uncounted_until bigint,
+        started_at bigint NOT NULL,
+        updated_at bigint NOT NULL,
+        PRIMARY KEY (subscription, id)
+        """);
+
+    /// <summary>Returns the replays of all generations, newest first.</summary>
+    public async Task<List<StoredReplay>> ListAsync(string subscription, CancellationToken cancellation)
+    {
+        await database.EnsureAsync(Definition, cancellation);
+        return await database.ReadAsync(
+            connection => connection.GetTable<StoredReplay>().Where(row => row.Subscription == subscription)
+                .OrderByDescending(row => row.StartedAt).ToListAsync(cancellation),
+            cancellation);
+    }
+
+    /// <summary>Stores a replay, even if a failover has lost its row. Returns false if another run has taken it over.</summary>
+    public async Task<bool> TrySaveAsync(StoredReplay replay)
+    {
+        var (subscription, id, run, uid) = (replay.Subscription, replay.Id, replay.Run, replay.NodeUid);
+        var isOwn = false;
+        await database.EnsureAsync(Definition);
+        await database.WriteAsync(async connection =>
+        {
+            var stored = connection.GetTable<StoredReplay>().Where(row => row.Subscription == subscription && row.Id == id);
+            // The update locks the row, so only one of two nodes that continue a replay gets it.
+            await stored.Where(row => row.Run < run || (row.Run == run && row.NodeUid == uid))
+                .Set(row => row.Run, run).Set(row => row.NodeUid, uid).UpdateAsync();
+            isOwn = !await stored.AnyAsync(row => row.Run != run || row.NodeUid != uid);
+            if (isOwn)
+            {
+                await connection.InsertOrReplaceAsync(replay);
+            }
+        });
+        return isOwn;
+    }
+
+    /// <summary>Deletes a replay, unless it has been continued since it was read.</summary>
+    public Task DeleteAsync(StoredReplay replay)
+    {
+        var (subscription, id, run) = (replay.Subscription, replay.Id, replay.Run);
+        return database.WriteAsync(connection => connection.GetTable<StoredReplay>()
+            .DeleteAsync(row => row.Subscription == subscription && row.Id == id && row.Run == run));
+    }
+}

@@ -43,6 +43,30 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
+    public async Task A_failed_transformation_is_corrected_with_the_event_that_the_status_names()
+    {
+        const string id = "untransformed-1";
+        using var created = await Cluster.Nodes[0].Api.PutAsJsonAsync(
+            $"/v1/subscriptions/{id}", new { callback_url = Endpoint.UrlOf("well"), transformation = "user.ext_uid" });
+        created.EnsureSuccessStatusCode();
+        await Customers.SendAsync(id, "unknown-1", new User("7", "Ann Archer", "ann@example.com"));
+        await Window.OpenPortalAsync(await Customers.LinkAsync(id));
+        await Window.SaysAsync("Event unknown-1 was not sent");
+        await Window.By(AriaRole.Button, "Replay parked").WaitForAsync();
+        await Window.ShootAsync("transformation-failed", isWhole: false);
+
+        await Window.OpenDialogAsync("Edit transformation");
+
+        await Expect(Window.Labelled("Preview with")).ToHaveValueAsync("unknown-1");
+        await Window.Labelled("Transformation").FillAsync("{id: user.id}");
+        await Window.By(AriaRole.Button, "Save").ClickAsync();
+        await Window.LeaveDialogAsync("Replay parked");
+        await Window.SaysAsync("1 event queued for replay");
+        await Window.SaysAsync("Deliveries are working");
+        Window.AssertQuiet();
+    }
+
+    [Fact]
     public async Task A_colleagues_transformation_is_replaced_only_after_a_warning()
     {
         const string id = "strict-2";

@@ -362,8 +362,17 @@ public sealed class DeliveryStatusTests
     {
         var parked = View(Phase.Idle) with { Parked = 1, Delivered = 3, ParkedReason = Attempt(Outcome.Refused, 422, null) };
         Assert.Contains("422", Lead(parked, [Attempt(Outcome.Failed, 500, null) with { EventId = "lesson-2" }]).Explanation, StringComparison.Ordinal);
-        const string NotSent = "Not sent: the transformation failed.";
-        Assert.Equal(NotSent, Lead(parked with { ParkedReason = Attempt(Outcome.TransformationFailed, null, NotSent) }, []).Explanation);
+    }
+
+    [Fact]
+    public void Failed_transformation_names_its_event_and_is_edited_before_the_replay()
+    {
+        var failure = Attempt(Outcome.TransformationFailed, null, "Transformation failed.") with { EventId = "lesson-7" };
+        var parked = View(Phase.Idle) with { Parked = 1, ParkedReason = failure, Transformation = "user.ext_uid" };
+
+        Assert.Matches("lesson-7 .*Transformation failed", Lead(parked, []).Explanation);
+        Assert.Equal([Remedy.ChangeTransformation, Remedy.Replay], Lead(parked, []).Remedies);
+        Assert.Equal([Remedy.Replay], Lead(parked with { Transformation = null }, []).Remedies);
     }
 
     [Theory]

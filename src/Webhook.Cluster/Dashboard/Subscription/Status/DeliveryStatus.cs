@@ -16,6 +16,7 @@ public enum Remedy
     ChangeAuthorization,
     SendTest,
     ChangeFilter,
+    ChangeTransformation,
     ChangeCertificate,
     ChangeTrustedCa,
     ViewQueue,
@@ -41,6 +42,9 @@ public sealed record DeliveryStatus(
 
     /// <summary>The problem that this entry describes, if any.</summary>
     public ProblemKind? Kind { get; init; }
+
+    /// <summary>The recommended action, and any that must follow it.</summary>
+    public IReadOnlyList<Remedy> Remedies => Remedy == Remedy.ChangeTransformation ? [Remedy, Remedy.Replay] : [Remedy];
 
     /// <summary>
     /// Describes a view that has its problems, given its latest <paramref name="attempts"/> (newest first). There is always a
@@ -159,7 +163,9 @@ public sealed record DeliveryStatus(
             ProblemKind.Parked => Diagnose(entry, view, view.ParkedReason) with
             {
                 Next = EventReasons.Next(EventFilter.Parked, view, policy),
-                Remedy = Remedy.Replay,
+                Remedy = view is { ParkedReason.Outcome: Outcome.TransformationFailed, Transformation: not null }
+                    ? Remedy.ChangeTransformation
+                    : Remedy.Replay,
             },
             ProblemKind.Deferred => Diagnose(entry, view, view.DeferredReason) with
             {
@@ -298,6 +304,12 @@ public sealed record DeliveryStatus(
                 Remedy = Remedy.RetryNow,
                 ErrorKind = retry?.ErrorKind ?? ErrorKind.Other,
             };
+        }
+
+        if (attempt is { Outcome: Outcome.TransformationFailed, EventId.Length: > 0 })
+        {
+            // The stored error's advice speaks of "this event".
+            problem = $"Event {attempt.EventId} was not sent. {problem}";
         }
 
         var (advice, remedy) = CertificateAdvice(view, attempt, problem)

@@ -44,14 +44,26 @@
   const hide = () => {
     if (!notice.open) return;
     notice.close();
+    delete notice.dataset.ended;
     if ([...edits.values()].some(isTooLargeToSend)) location.reload();
     else resend();
+  };
+
+  // Only a reload helps now, but that would lose a new secret.
+  const giveUp = () => {
+    if (!document.querySelector('.new-secret')) {
+      location.reload();
+      return;
+    }
+
+    notice.dataset.ended = '';
+    show(false);
   };
 
   const retry = async () => {
     try {
       if (await Blazor.reconnect()) hide();
-      else location.reload();
+      else giveUp();
     } catch {
       // The node is still unavailable, so the notice stays.
     }
@@ -68,7 +80,7 @@
     }
   };
   const watchSession = async () => {
-    if (notice.open && await isRefused()) location.reload();
+    if (notice.open && await isRefused()) giveUp();
     else setTimeout(watchSession, 2000);
   };
   watchSession();
@@ -77,10 +89,11 @@
     if (state === 'show') show(!isTyping());
     else if (state === 'failed') show(true);
     else if (state === 'hide') hide();
-    else if (state === 'rejected' || state === 'resume-failed') location.reload();
+    else if (state === 'rejected' || state === 'resume-failed') giveUp();
   });
   notice.addEventListener('cancel', event => event.preventDefault());
-  notice.querySelector('button').addEventListener('click', retry);
+  notice.querySelector('.stopped button').addEventListener('click', retry);
+  notice.querySelector('.ended button').addEventListener('click', () => location.reload());
   document.addEventListener('visibilitychange', () => {
     if (!document.hidden && notice.matches('.components-reconnect-failed')) retry();
   });

@@ -13,6 +13,7 @@ internal static class SecretAttributes
         ["autocapitalize"] = "none",
         ["autocorrect"] = "off",
         ["spellcheck"] = "false",
+        ["data-secret"] = "true", // paste.js
         ["data-1p-ignore"] = "true", // 1Password
         ["data-bwignore"] = "true", // Bitwarden
         ["data-form-type"] = "other", // Dashlane

@@ -76,6 +76,14 @@ public sealed class SecretInput(string name, bool isSet)
         IsRemoved &= isStored;
     }
 
+    /// <summary>Collects the edited headers. A header that is removed and added again gets its new value.</summary>
+    internal static Optional<HeaderCollection> ToHeaders(IEnumerable<SecretInput> inputs)
+    {
+        var headers = inputs.Where(input => input.Change.IsGiven).OrderByDescending(input => input.IsRemoved)
+            .Aggregate(HeaderCollection.None, (all, input) => all.With(input.Name.Trim(), input.Change.Value));
+        return headers.Count > 0 ? headers : default(Optional<HeaderCollection>);
+    }
+
     public static SecretInput From(HeaderDraft draft)
     {
         ArgumentNullException.ThrowIfNull(draft);

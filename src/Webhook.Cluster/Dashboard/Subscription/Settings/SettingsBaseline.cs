@@ -54,7 +54,9 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
         // These credentials go to the token URL. The certificate and the resulting token also go to the callback URL.
         var authenticatesClient = oauth?.ClientSecret.Value is not null || change.ClientCertificate.Value is not null;
         var setsHeader = change.Headers.Value?.Any(header => header.Value is not null) == true;
-        var headerNames = (view.HeadersSet ?? []).Union(change.Headers.Value?.Names ?? [], StringComparer.OrdinalIgnoreCase);
+        // A custom header named Authorization would share the key of that setting. Saving rejects the name.
+        var headerNames = (view.HeadersSet ?? []).Union(change.Headers.Value?.Names ?? [], StringComparer.OrdinalIgnoreCase)
+            .Except(["Authorization"], StringComparer.OrdinalIgnoreCase);
         var trustedCa = view.TrustedCa is null ? null : string.Concat(view.TrustedCa.Select(ca => ca.Pem));
         return
         [

@@ -17,6 +17,8 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     public List<SecretInput> Headers { get; } = [.. (view.HeadersSet ?? []).Select(name => new SecretInput(name, isSet: true))];
 
+    public bool CanAddHeader => Headers.Count(header => !header.IsRemoved) < SettingsRules.MaxHeaders;
+
     /// <summary>Uploads are not part of the draft: they exceed its size limit, and are quickly repeated.</summary>
     public CertificateInput ClientCertificate { get; } = new(isClient: true);
 
@@ -48,9 +50,7 @@ internal sealed class SettingsForm(SubscriptionView view)
         ClientCertificate = ClientCertificate.Certificates,
         ClientKey = ClientCertificate.Key,
         TrustedCa = TrustedCa.Certificates,
-        Headers = Headers.Where(header => header.Change.IsGiven).ToList() is { Count: > 0 } edited
-            ? edited.Aggregate(HeaderCollection.None, (headers, header) => headers.With(header.Name.Trim(), header.Change.Value))
-            : default(Optional<HeaderCollection>),
+        Headers = SecretInput.ToHeaders(Headers),
         Transformation = IfEdited(Transformation, Stored.Transformation),
         ContactEmail = IfEdited(ContactEmail, Stored.ContactEmail),
         MaxInFlight = ParsedMaxInFlight == Stored.MaxInFlight ? default : new Optional<int?>(true, ParsedMaxInFlight),
@@ -183,7 +183,8 @@ internal sealed class SettingsForm(SubscriptionView view)
             return $"{omitted.Name}: {omitted.Problem}";
         }
 
-        var twice = Headers.GroupBy(header => header.Name.Trim(), StringComparer.OrdinalIgnoreCase)
+        var twice = Headers.Where(header => !header.IsRemoved)
+            .GroupBy(header => header.Name.Trim(), StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(same => same.Key.Length > 0 && same.Count() > 1);
         return twice is null ? null : $"{twice.Key} is listed twice. Remove the duplicate.";
     }

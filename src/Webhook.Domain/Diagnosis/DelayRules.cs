@@ -35,6 +35,7 @@ internal static class DelayRules
         {
             Explanation = string.Join(' ', sentences),
             Details = string.Join(' ', DescribeDetails(timeline, delay, causes)),
+            HasUnknownCause = causes.Exists(cause => cause.IsUnknown),
         };
     }
 
@@ -190,7 +191,7 @@ internal static class DelayRules
         var rest = end - timeline.AcceptedAt - explained;
         if (rest >= MinDelay)
         {
-            causes.Add(new(rest, $"The cause of {DescribePart(rest, explained)} is unknown. {limit}".TrimEnd()));
+            causes.Add(new(rest, $"The cause of {DescribePart(rest, explained)} is unknown. {limit}".TrimEnd(), IsUnknown: true));
         }
 
         return [.. causes.OrderByDescending(cause => cause.Duration)];
@@ -233,5 +234,5 @@ internal static class DelayRules
 
     private static TimeSpan Sum(IEnumerable<TimeSpan> spans) => TimeSpan.FromTicks(spans.Sum(span => span.Ticks));
 
-    private sealed record Cause(TimeSpan Duration, string Text, string? WithoutDuration = null);
+    private sealed record Cause(TimeSpan Duration, string Text, string? WithoutDuration = null, bool IsUnknown = false);
 }

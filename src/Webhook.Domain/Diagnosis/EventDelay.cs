@@ -20,4 +20,7 @@ public sealed record EventDelay(bool? Late)
 
     /// <summary>What the explanation adds on a page that shows the summary and the event's times; empty if nothing.</summary>
     internal string Details { get; init; } = "";
+
+    /// <summary>Whether a part of the delay has no recorded cause, as after a pause.</summary>
+    internal bool HasUnknownCause { get; init; }
 }

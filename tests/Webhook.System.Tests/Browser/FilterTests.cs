@@ -33,7 +33,9 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
 
         await Customers.SendAsync("picky-1", "missed-1", new User("7", "Ann <b>Archer</b>", "ann@example.com"));
         await Customers.SendAsync("picky-1", "missed-2");
-        await Window.By(AriaRole.Link, "2 events").ClickAsync();
+        await Window.SaysAsync("2 events in total, including replayed");
+        await Expect(Window.By(AriaRole.Link, "2 events")).ToHaveCountAsync(0);
+        await Window.By(AriaRole.Link, "Filtered").ClickAsync();
         await Expect(Window.By(AriaRole.Table, "Events").GetByText("Filtered", new() { Exact = true })).ToHaveCountAsync(2);
         await Window.ShootAsync("Filtered");
 

@@ -23,17 +23,55 @@ public sealed class SubscriptionListPageTests(DashboardCluster cluster, Chromium
         await Window.GoAsync("/subscriptions?search=render.test");
         await Window.SaysAsync("3 subscriptions match");
 
-        await Window.Labelled("Exact host or URL").FillAsync("https://render.test/a?token=hidden");
+        await Window.Labelled("Exact host").FillAsync("https://render.test/a?token=hidden");
 
         await Window.SaysAsync("2 subscriptions match");
         await Expect(Rows).ToHaveCountAsync(2);
         await Window.AssertAccessibleAsync();
         await Window.ShootAsync("list-host");
+        await Expect(Window.By(AriaRole.Button, "Bulk actions")).ToHaveCountAsync(0);
+        await Window.By(AriaRole.Link, "Select the whole host").ClickAsync();
+        await Expect(Window.Labelled("Exact host")).ToHaveValueAsync("render.test");
         await Window.OpenMenuAsync("Bulk actions");
         await Window.Text("Pause all …").ClickAsync();
         await Window.SaysAsync("with the host render.test,");
         await Window.By(AriaRole.Button, "Pause 2 subscriptions").WaitForAsync();
         Window.AssertQuiet();
+    }
+
+    [Theory]
+    [InlineData("search=shared+https://shared.test/a")]
+    [InlineData("search=shared&host=shared.test/a")]
+    [InlineData("search=shared&host=shared.test:8443")]
+    public async Task A_url_offers_no_bulk_action_until_its_whole_host_is_selected(string query)
+    {
+        await Customers.CreateAsync("shared-host-1", "https://shared.test/a");
+        await Window.GoAsync($"/subscriptions?{query}");
+        await Window.SaysAsync("matches only the host shared.test");
+        await Window.By(AriaRole.Button, "New subscription").WaitForAsync();
+        await Expect(Window.By(AriaRole.Button, "Bulk actions")).ToHaveCountAsync(0);
+
+        await Window.By(AriaRole.Link, "Select the whole host").ClickAsync();
+
+        await Window.By(AriaRole.Button, "Bulk actions").WaitForAsync();
+        await Expect(Window.Labelled("Search by ID or host")).ToHaveValueAsync("shared");
+        await Expect(Window.Labelled("Exact host")).ToHaveValueAsync("shared.test");
+    }
+
+    [Theory]
+    [InlineData("after=zzz")]
+    [InlineData("before=0")]
+    [InlineData("order=desc&skip=50")]
+    public async Task An_emptied_page_leads_to_the_first_page_of_its_matches(string page)
+    {
+        await Customers.CreateAsync("emptied-1", "https://emptied.test/");
+        await Window.GoAsync($"/subscriptions?host=nobody.test&{page}");
+        await Window.SaysAsync("No matching subscriptions");
+        await Window.GoAsync($"/subscriptions?host=emptied.test&{page}");
+
+        await Window.By(AriaRole.Link, "Go to the first page").ClickAsync();
+
+        await Window.SaysAsync("1 subscription matches");
     }
 
     [Fact]

@@ -163,6 +163,11 @@ public sealed record SubscriptionListFilter(
         (string.IsNullOrWhiteSpace(Host) ? Words.Where(IsUrl) : Words.Where(IsUrl).Prepend(Host.Trim()))
             .Select(text => ParseUrl(text)?.Host ?? "(invalid host)");
 
+    /// <summary>The host that stands in for a URL or a host with a port, because rows have only hosts; otherwise null.</summary>
+    internal string? HostOfUrl => Words.Where(IsUrl).Append(Host?.Trim() ?? "")
+        .Select(text => ParseUrl(text) is { } url && !url.Host.Equals(text, StringComparison.OrdinalIgnoreCase) ? url.Host : null)
+        .FirstOrDefault(host => host is not null);
+
     /// <summary>Whether a subscription stops matching when it is paused.</summary>
     internal bool ExcludesPaused =>
         Failing

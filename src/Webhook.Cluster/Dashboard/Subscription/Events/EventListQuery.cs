@@ -1,4 +1,3 @@
-using System.Globalization;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -13,9 +12,9 @@ public sealed record EventListQuery(string SubscriptionId, string? State, string
         By = ParseTime(By),
     };
 
-    public DateOnly? FirstDay => ParseDay(From);
+    public DateOnly? FirstDay => LocalDays.Parse(From);
 
-    public DateOnly? LastDay => ParseDay(To);
+    public DateOnly? LastDay => LocalDays.Parse(To);
 
     public bool HasDates => FirstDay is not null || LastDay is not null;
 
@@ -50,12 +49,5 @@ public sealed record EventListQuery(string SubscriptionId, string? State, string
 
         var query = QueryString.Create(fields.Where(f => !string.IsNullOrEmpty(f.Value)));
         return $"subscriptions/{Uri.EscapeDataString(SubscriptionId)}{query}";
-    }
-
-    /// <summary>Ignores the years that the date fields do not allow.</summary>
-    private static DateOnly? ParseDay(string? text)
-    {
-        var isDate = DateOnly.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var day);
-        return isDate && day.Year is >= 2000 and < 3000 ? day : null;
     }
 }

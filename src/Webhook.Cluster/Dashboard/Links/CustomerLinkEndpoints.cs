@@ -123,7 +123,7 @@ internal static class CustomerLinkEndpoints
         // Staff need no customer session: their role covers every subscription, and the log records their own name.
         if (!Policies.CanViewAll(context.User))
         {
-            await Session.AddAsync(context, CustomerSession.Create(link, until, clock.GetUtcNow()));
+            await Session.AddAsync(context, CustomerSession.Open(context.User, link, until, clock.GetUtcNow()));
             logs.CreateLogger(AuditLog.Category)
                 .LogInformation("Portal link issued by {Key} opened {Subscription}", link.IssuedBy, link.SubscriptionId);
         }

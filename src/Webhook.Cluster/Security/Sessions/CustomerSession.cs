@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Security.Claims;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Security;
 
@@ -32,6 +33,29 @@ internal static class CustomerSession
             .. link.Contact is { } contact ? [new Claim(ContactClaim, contact)] : Array.Empty<Claim>(),
         ],
         Session.SchemeName);
+
+    /// <summary>
+    /// Creates the session for a link that <paramref name="user"/> has opened. An emailed link renews the session of a portal
+    /// link instead of replacing it, because only that session survives a change of the contact address.
+    /// </summary>
+    public static ClaimsIdentity Open(ClaimsPrincipal user, CustomerLink link, DateTimeOffset linkExpiry, DateTimeOffset now)
+    {
+        if (link.Contact is not null
+            && Find(user, link.SubscriptionId) is { } session
+            && GetLink(session) is { Contact: null } portalLink
+            && (portalLink.Generation, portalLink.Revocations) == (link.Generation, link.Revocations)
+            && GetLinkExpiry(session) is { } portalExpiry
+            && portalExpiry - now > Session.ExpiryWarning)
+        {
+            return Create(portalLink, portalExpiry, now);
+        }
+
+        return Create(link, linkExpiry, now);
+    }
+
+    /// <summary>Whether <paramref name="user"/> would lose access with the contact address of <paramref name="next"/>.</summary>
+    public static bool WouldEnd(ClaimsPrincipal user, SubscriptionView next) =>
+        IsCustomer(user, next.Id) && !GetLink(Find(user, next.Id)!)!.MatchesContact(next);
 
     /// <summary>Returns the link that <paramref name="session"/> was opened with; null for a staff session.</summary>
     public static CustomerLink? GetLink(ClaimsIdentity session) =>

@@ -3,6 +3,8 @@ using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Operations;
+using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 using Webhook.Tests.Mail;
@@ -70,6 +72,11 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         await window.By(AriaRole.Button, "Verify address").ClickAsync();
         await Expect(window.Page.Locator(".contact")).ToHaveTextAsync("Verified");
 
+        // The portal link's session is still in use, so another address needs no warning, and ends nothing.
+        await EnterAsync("bob@example.com");
+        await window.GoAsync("/subscriptions/customer-1");
+        await window.SaysAsync("bob@example.com");
+
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", """{"contact_email":"imported@example.com"}""");
         await using var staff = await chromium.OpenAsync(node.Http.BaseAddress!);
         await staff.SignInAsync(KeyedNode.OperatorKey);
@@ -121,6 +128,43 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
 
         Task SetContactAsync(string address) =>
             node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", $$"""{"contact_email":"{{address}}"}""");
+    }
+
+    [Fact]
+    public async Task A_customer_who_came_by_email_is_warned_before_another_address_ends_their_access()
+    {
+        var link = await MailedLinkAsync("moving-1", "https://127.0.0.1/results");
+        var verified = await keyed.Node.Services.GetRequiredService<CustomerOperations>()
+            .VerifyContactAsync(Operations.Callers.Staff(ApiRole.Operator), "moving-1", "ann@example.com", force: false);
+        Assert.Null(verified.Rejection);
+        await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!);
+        await window.OpenPortalAsync(link);
+        await EnterAsync("Ann@example.com");
+        await window.SaysAsync("Changes saved");
+        await Expect(window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
+
+        await EnterAsync("bob@example.com");
+
+        await window.SaysAsync("cannot verify the new address");
+        await Expect(window.By(AriaRole.Button, "Keep editing")).ToBeFocusedAsync();
+        await window.AssertAccessibleAsync();
+        await window.ShootAsync("contact-warning", isWhole: false);
+        await window.By(AriaRole.Button, "Keep editing").ClickAsync();
+        await Expect(window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(1);
+        await Expect(window.Labelled("Contact email")).ToHaveValueAsync("bob@example.com");
+        Assert.Equal("Ann@example.com", (await ViewAsync("moving-1")).ContactEmail);
+
+        await window.By(AriaRole.Button, "Save").ClickAsync();
+        await window.By(AriaRole.Button, "Save and sign out").ClickAsync();
+        await window.SaysAsync("Your session has ended");
+        Assert.Equal("bob@example.com", (await ViewAsync("moving-1")).ContactEmail);
+
+        async Task EnterAsync(string address)
+        {
+            await window.OpenDialogAsync("Settings");
+            await window.Labelled("Contact email").FillAsync(address);
+            await window.By(AriaRole.Button, "Save").ClickAsync();
+        }
     }
 
     [Fact]

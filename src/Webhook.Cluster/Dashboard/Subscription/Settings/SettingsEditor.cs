@@ -1,4 +1,5 @@
 using Webhook.Cluster.Operations;
+using Webhook.Cluster.Security;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -30,9 +31,14 @@ public abstract class SettingsEditor : ChangeDialog
         return SaveAsync();
     }
 
-    /// <summary>Returns null if the save has ended with <see cref="Conflicts"/> or an error.</summary>
+    /// <summary>Returns null if the user has declined, or the save has ended with <see cref="Conflicts"/> or an error.</summary>
     private protected async Task<SettingsSaved?> TrySaveAsync(SettingsChange change)
     {
+        if (change.ContactEmail.IsGiven && !await ConfirmLossOfAccessAsync(change.ContactEmail.Value))
+        {
+            return null;
+        }
+
         if (await RunAsync(Operations.ReadAsync(Caller, View.Id)) is not { Value.View: { } current })
         {
             return null;
@@ -68,5 +74,25 @@ public abstract class SettingsEditor : ChangeDialog
     /// <summary>Lets a form show the current values of the settings that the user has not edited.</summary>
     private protected virtual void OnConflict(SubscriptionView current)
     {
+    }
+
+    /// <summary>Asks a customer who came by an emailed link, which ends with its address. Returns whether to save.</summary>
+    private async Task<bool> ConfirmLossOfAccessAsync(string? typed)
+    {
+        var address = InvisibleCharacters.Trim(typed ?? "");
+        var next = View with { ContactEmail = address.Length == 0 ? null : address };
+        if (!CustomerSession.WouldEnd(await Caller.GetUserAsync(), next))
+        {
+            return true;
+        }
+
+        var effect = address.Length == 0
+            ? "Removing the address ends this session, and the links in our emails stop working."
+            : "Changing the address ends this session, and you cannot verify the new address without a portal link.";
+        return await ConfirmAsync(
+            "Save and lose access?",
+            $"You opened this portal from an email to {View.ContactEmail}. {effect} To keep your access, ask your administrator "
+                + "for a portal link, and make the change from there.",
+            "Save and sign out", "Keep editing");
     }
 }

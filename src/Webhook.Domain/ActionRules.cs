@@ -16,7 +16,7 @@ internal static class ActionRules
     public static Decision Resume(SubscriptionState state, ResumeSubscription command, DateTimeOffset now) =>
         IfMissing(state)
         ?? IfCancelled(state)
-        ?? (command.ByCustomer && state.IsPaused
+        ?? (state.IsPaused && (command.ByCustomer || state.PausedAt > command.KeepsPauseAfter)
             ? new Decision([], new CommandReply.Direct(CommandRejected.PausedByOperator))
             : null)
         ?? (

@@ -1,4 +1,5 @@
 using Microsoft.Playwright;
+using Webhook.Harness.Nodes;
 using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
@@ -103,6 +104,36 @@ public sealed class SubscriptionListPageTests(DashboardCluster cluster, Chromium
         await Window.GoAsync("/audit");
         await Expect(Rows.Filter(new() { HasText = "with the host resumed.test" })).ToContainTextAsync("subscriptions: 3,");
         Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task Resume_all_keeps_the_pauses_that_began_after_its_dialog_opened()
+    {
+        string[] ids = ["late-again", "late-named", "late-new"];
+        foreach (var id in ids)
+        {
+            await Customers.CreateAsync(id, "https://late.test/");
+        }
+
+        await Cluster.Nodes[0].CommandAsync("late-again", "pause");
+        await Cluster.Nodes[0].CommandAsync("late-named", "pause");
+        await Window.GoAsync("/subscriptions?host=late.test");
+        await Expect(Rows.Locator("td.state")).ToContainTextAsync(["Paused", "Paused", "Healthy"]);
+        await Window.OpenMenuAsync("Bulk actions");
+        await Window.Text("Resume all …").ClickAsync();
+        await Window.SaysAsync("This ends 2 pauses");
+
+        await Cluster.Nodes[1].CommandAsync("late-again", "resume");
+        await Cluster.Nodes[1].CommandAsync("late-again", "pause");
+        await Cluster.Nodes[1].CommandAsync("late-new", "pause");
+        await Expect(Rows.Locator("td.state")).ToContainTextAsync(["Paused", "Paused", "Paused"]);
+        await Window.By(AriaRole.Button, "Resume 2 subscriptions").ClickAsync();
+
+        await Window.SaysAsync("Finished. 1 of");
+        await Window.SaysAsync("late-new: The subscription was paused in the meantime");
+        await Window.ShootAsync("resume-all-skipped", isWhole: false);
+        var views = await Task.WhenAll(ids.Select(Customers.ViewAsync));
+        Assert.Equal(["Paused", "Idle", "Paused"], views.Select(view => view.GetProperty("phase").GetString()));
     }
 
     [Fact]

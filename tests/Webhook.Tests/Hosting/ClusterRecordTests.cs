@@ -105,9 +105,9 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", new DropEvent(Id, "event-1") { OnlyIfParked = true }, "parked");
 
     [Fact]
-    public void A_resume_carries_whether_a_customer_requested_it()
+    public void A_resume_carries_which_pauses_it_keeps()
     {
-        var resume = new ResumeSubscription(Id) { ByCustomer = true };
+        var resume = new ResumeSubscription(Id) { ByCustomer = true, KeepsPauseAfter = At };
         Assert.Equal(resume, ClusterRecords.Table.Read(ClusterRecords.Table.Write(resume), ClusterRecords.Table.ManifestOf(resume)));
     }
 

@@ -3,7 +3,6 @@ using Webhook.Cluster.Dashboard.Subscriptions;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using static Webhook.Tests.Operations.Callers;
@@ -154,27 +153,28 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
     }
 
     [Theory]
-    [InlineData("Suspended", null, false, Phase.Paused)]
-    [InlineData(null, "suspended", false, Phase.Paused)]
-    [InlineData(null, "failing", false, Phase.Paused)]
-    [InlineData(null, "behind", false, Phase.Paused)]
-    [InlineData(null, null, true, Phase.Paused)]
-    [InlineData("Paused", null, false, Phase.Idle)]
-    [InlineData(null, "parked", false, Phase.Idle)]
-    [InlineData(null, null, false, Phase.Idle)]
-    public async Task Resume_all_ends_a_new_pause_only_if_its_filter_can_match_paused_subscriptions(
-        string? phase, string? problem, bool failing, Phase expected)
+    [InlineData(true, false, Phase.Idle)]
+    [InlineData(true, true, Phase.Paused)]
+    [InlineData(false, false, Phase.Paused)]
+    public async Task Resume_all_ends_only_a_pause_that_its_dialog_named(bool isNamed, bool isPausedAgain, Phase expected)
     {
         await CreateAsync();
-        var operations = OperationsWith(Before<ResumeSubscription>(() => _node.OkAsync(HttpMethod.Post, $"{Route}/pause")));
-        var filter = new SubscriptionListFilter(phase, Failing: failing, Problem: problem);
-        var context = new BulkContext(
-            operations, Get<EventOperations>(), Get<RejectionOperations>(), Operator, filter, DateTimeOffset.UtcNow);
+        await _node.OkAsync(HttpMethod.Post, $"{Route}/pause");
+        var openedAt = DateTimeOffset.UtcNow;
+        var operations = OperationsWith(Before<ResumeSubscription>(async () =>
+        {
+            await _node.OkAsync(HttpMethod.Post, $"{Route}/{(isPausedAgain ? "resume" : "pause")}");
+            await _node.OkAsync(HttpMethod.Post, $"{Route}/pause");
+        }));
+        var context = new BulkContext(operations, Get<EventOperations>(), Get<RejectionOperations>(), Operator, openedAt)
+        {
+            Pauses = new HashSet<string> { isNamed ? _id : "another" },
+        };
 
         var rejection = await BulkAction.All.Single(action => action.Name == "resume").Apply(context, _id);
 
         Assert.Equal(expected, (await ReadAsync()).Phase);
-        Assert.Equal(expected == Phase.Paused, rejection is not null);
+        Assert.Equal(expected == Phase.Paused, rejection?.Detail.Contains("meantime", StringComparison.Ordinal) ?? false);
     }
 
     [Theory]
@@ -185,8 +185,7 @@ public sealed class OverlappingOperationTests(SharedNode shared) : IClassFixture
     {
         await CreateAsync();
         var context = new BulkContext(
-            Get<SubscriptionOperations>(), Get<EventOperations>(), Get<RejectionOperations>(), Operator,
-            new SubscriptionListFilter(), DateTimeOffset.UtcNow);
+            Get<SubscriptionOperations>(), Get<EventOperations>(), Get<RejectionOperations>(), Operator, DateTimeOffset.UtcNow);
 
         var rejection = await BulkAction.All.Single(action => action.Name == name).Apply(context, _id);
 

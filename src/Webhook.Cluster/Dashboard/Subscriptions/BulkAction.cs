@@ -32,7 +32,7 @@ public sealed record BulkAction(
             filter => filter with { Scope = SubscriptionScope.Resumable })
         {
             EndsPauses = true,
-            Apply = async (c, id) => await c.Subscriptions.ResumeAsync(c.Caller, id, c.Filter.ExcludesPaused) switch
+            Apply = async (c, id) => await c.Subscriptions.ResumeAsync(c.Caller, id, !c.Pauses.Contains(id), c.OpenedAt) switch
             {
                 { Value.Unchanged: true } => Unchanged("Already running."),
                 var result => result.Rejection,
@@ -76,4 +76,8 @@ public sealed record BulkAction(
 /// <summary>What a bulk action works with. <paramref name="OpenedAt"/> is when its dialog was opened.</summary>
 internal sealed record BulkContext(
     SubscriptionOperations Subscriptions, EventOperations Events, RejectionOperations Rejections, Caller Caller,
-    SubscriptionListFilter Filter, DateTimeOffset OpenedAt);
+    DateTimeOffset OpenedAt)
+{
+    /// <summary>The subscriptions whose pauses the dialog has counted. No other pause may end.</summary>
+    public IReadOnlySet<string> Pauses { get; init; } = new HashSet<string>();
+}

@@ -14,6 +14,7 @@ public sealed partial class BulkDialog
 {
     private const int MaxIds = 10;
     private const int MaxFailedIds = 50;
+    private const int PausesPerPage = 2_000;
 
     private static readonly TimeSpan RenderInterval = TimeSpan.FromMilliseconds(250);
 
@@ -88,14 +89,17 @@ public sealed partial class BulkDialog
     /// <inheritdoc />
     protected override async Task OnInitializedAsync()
     {
-        _context = new BulkContext(Operations, Events, Rejections, Caller, Filter, Clock.GetUtcNow());
+        _context = new BulkContext(Operations, Events, Rejections, Caller, Clock.GetUtcNow());
         try
         {
             var listed = await Search.CountAsync(ListFilter, Disposed);
             var (total, firstIds) = await FindAsync(Filter);
             if (Action.EndsPauses && !Filter.ExcludesPaused)
             {
-                (_paused, _firstPausedIds) = await FindAsync(Filter with { Phase = nameof(Phase.Paused) });
+                var paused = await ListPausedAsync();
+                _paused = paused.Count;
+                _firstPausedIds = [.. paused.Take(MaxIds)];
+                _context = _context with { Pauses = paused.ToHashSet(StringComparer.Ordinal), OpenedAt = Clock.GetUtcNow() };
             }
 
             _leftOut = listed - total;
@@ -116,6 +120,18 @@ public sealed partial class BulkDialog
         var rows = await Search.PageAsync(filter, after: null, before: null, MaxIds, Disposed);
         var count = rows.Count < MaxIds ? rows.Count : await Search.CountAsync(filter, Disposed);
         return (count, [.. rows.Select(row => row.Id)]);
+    }
+
+    private async Task<List<string>> ListPausedAsync()
+    {
+        var filter = Filter with { Phase = nameof(Phase.Paused) };
+        var ids = new List<string>();
+        while (await Search.PageAsync(filter, ids.LastOrDefault(), before: null, PausesPerPage, Disposed) is { Count: > 0 } page)
+        {
+            ids.AddRange(page.Select(row => row.Id));
+        }
+
+        return ids;
     }
 
     private async Task RunAsync()

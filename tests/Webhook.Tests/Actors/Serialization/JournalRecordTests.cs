@@ -431,6 +431,16 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void The_start_of_a_pause_is_an_optional_field_of_the_released_snapshot()
+    {
+        var snapshot = new SubscriptionSnapshot(SubscriptionRules.Apply(Full(), new SubscriptionPaused(At)), []);
+        var manifest = JournalRecords.Table.ManifestOf(new SubscriptionSnapshot(Full(), []));
+        Assert.Equal(manifest, JournalRecords.Table.ManifestOf(snapshot));
+        var read = (SubscriptionSnapshot)JournalRecords.Table.Read(JournalRecords.Table.Write(snapshot), manifest);
+        Assert.Equal(At, read.State.PausedAt);
+    }
+
+    [Fact]
     public void Pending_deletions_in_snapshots_of_older_versions_are_ignored()
     {
         var read = GoldenFile.Read(JournalRecords.Table, "journal", "st4");

@@ -353,6 +353,54 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Expect(Rows).ToHaveCountAsync(3);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_erased_learner_leaves_the_open_list(bool isSelected)
+    {
+        var id = $"erased-{isSelected}";
+        await Customers.CreateAsync(id, Endpoint.Url, events: 1);
+        await Customers.SendAsync(id, "lesson-2", Ann);
+        await Customers.UntilAsync(id, v => v.GetProperty("delivered").GetInt32() == 2, "both are delivered");
+        await OpenAsync(id);
+        await Window.SaysAsync("Ann Ander");
+        if (isSelected)
+        {
+            await Window.Labelled("Select all on this page").CheckAsync();
+            await Window.By(AriaRole.Button, "Replay 2 events").WaitForAsync();
+        }
+
+        using var erased = await Cluster.Nodes[1].Api.PostAsJsonAsync("/v1/erasures", new { id = "7", subscription = id });
+
+        erased.EnsureSuccessStatusCode();
+        await Expect(Window.Text("Ann Ander")).ToHaveCountAsync(0);
+        await Expect(Rows).ToHaveCountAsync(1);
+        await Window.By(AriaRole.Button, isSelected ? "Replay 1 event" : "Replay time range …").WaitForAsync();
+        Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task An_event_that_was_rejected_during_a_cancellation_shows_that_it_was_accepted_later()
+    {
+        const string id = "returning-1";
+        await Customers.CreateAsync(id, Endpoint.Url);
+        (await Cluster.Nodes[0].Api.DeleteAsync($"/v1/subscriptions/{id}")).EnsureSuccessStatusCode();
+        await Assert.ThrowsAsync<HttpRequestException>(() => Customers.SendAsync(id, "lesson-1"));
+        await Assert.ThrowsAsync<HttpRequestException>(() => Customers.SendAsync(id, "lesson-2"));
+        await Window.SignInAsync(DashboardCluster.Key);
+        await Window.GoAsync($"/subscriptions/{id}?tab=rejections");
+        await Expect(Window.By(AriaRole.Table, "Rejected events").Locator("td.state")).ToHaveTextAsync(["Rejected", "Rejected"]);
+        await Customers.CreateAsync(id, Endpoint.Url);
+        await Window.GoAsync($"/subscriptions/{id}?search=lesson");
+        var states = Window.Page.Locator(".rejected-matches td.state");
+        await Expect(states).ToHaveTextAsync(["Rejected", "Rejected"]);
+
+        await Customers.SendAsync(id, "lesson-1");
+
+        await Expect(states).ToHaveTextAsync(["Rejected", "Accepted later"], new() { Timeout = 60_000 });
+        await Window.ShootAsync("accepted-later");
+    }
+
     private async Task DoubleClickAsync(string name, int rows)
     {
         var button = Window.By(AriaRole.Button, name);

@@ -23,7 +23,7 @@ internal sealed class RejectionLedger(Database database, int maxTracked = Reject
     private const int TrimAbove = 150;
 
     /// <summary>An event that gets several of these reasons counts once. A conflict is a different event.</summary>
-    public static readonly List<string> ResendableReasons =
+    private static readonly List<string> ResendableReasons =
         [nameof(RejectReason.Invalid), nameof(RejectReason.TooLarge), nameof(RejectReason.OutboxFull)];
 
     private static readonly List<string> ConflictReason = [nameof(RejectReason.Conflict)];

@@ -70,7 +70,8 @@ public sealed partial class RejectionResolver(
             .Where(r => ids.Contains(r.Subscription) && r.Tracked == 1 && r.Events > 0).Select(r => r.Subscription)
             .Union(Open(connection)
                 .Where(r => ids.Contains(r.Subscription)
-                    && (r.Reason == nameof(RejectReason.OutboxFull) || r.Status == RejectionRecord.Resolved))
+                    && (r.Reason == nameof(RejectReason.OutboxFull) || r.Reason == nameof(RejectReason.NoSubscription)
+                        || r.Status == RejectionRecord.Resolved))
                 .Select(r => r.Subscription))
             .ToListAsync(cancellationToken),
         cancellationToken);
@@ -110,6 +111,8 @@ public sealed partial class RejectionResolver(
         return connection.GetTable<RejectionRecord>().Where(r =>
             r.EventId != "" && r.Reason != nameof(RejectReason.Conflict)
             && (r.Status == RejectionRecord.Unresolved
+                // A cancellation can last for weeks, and its events are sent again only afterwards.
+                || (r.Reason == nameof(RejectReason.NoSubscription) && r.AcceptedLater == null)
                 // A resolved rejection is shown as not delivered, which a late resend must correct.
                 || ((r.Retryable == 1 || r.Status == RejectionRecord.Resolved)
                     && r.AcceptedLater == null && r.RejectedAt > since)));

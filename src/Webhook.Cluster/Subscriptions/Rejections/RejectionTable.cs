@@ -189,7 +189,7 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
                 var ticks = until.UtcTicks;
                 foreach (var chunk in eventIds.Chunk(1_000).Select(ids => ids.ToList()))
                 {
-                    await rows.Where(r => RejectionLedger.ResendableReasons.Contains(r.Reason) && chunk.Contains(r.EventId))
+                    await rows.Where(r => r.Reason != nameof(Messages.RejectReason.Conflict) && chunk.Contains(r.EventId))
                         .Where(r => r.RejectedAt <= ticks)
                         .Set(r => r.AcceptedLater, 1).Set(r => r.Status, (int?)null).UpdateAsync(cancellationToken);
                 }

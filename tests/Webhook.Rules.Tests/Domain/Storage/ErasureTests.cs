@@ -116,6 +116,24 @@ public sealed class ErasureTests
     }
 
     [Fact]
+    public void An_erasure_is_reported_as_finished_only_once_its_payloads_are_deleted()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a", Payload);
+        subscription.Finish("a", End.Ok);
+        subscription.HoldsDeletions = true;
+        subscription.Do(new EraseLearnerEvents(TestSubscription.Id, new(null, "7"), [new("a", subscription.Now)]));
+        Assert.Null(FinishedErasure());
+
+        subscription.EndDeletion();
+
+        Assert.Equal(subscription.Durable.ErasureRecord, FinishedErasure());
+
+        long? FinishedErasure() =>
+            Assert.IsType<GenerationStart>(subscription.Do(new GetGenerationStart(TestSubscription.Id))).FinishedErasure;
+    }
+
+    [Fact]
     public void Responses_to_an_erased_event_are_never_stored()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);

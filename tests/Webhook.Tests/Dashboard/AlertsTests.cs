@@ -29,6 +29,19 @@ public sealed class AlertsTests
     }
 
     [Fact]
+    public void A_lost_node_is_named_once_unless_it_is_back()
+    {
+        const string gone = "akka.tcp://webhook@10.0.0.3:4053";
+        var at = DateTimeOffset.UnixEpoch;
+        var lost = new Dictionary<string, DateTimeOffset> { [gone] = at, [First] = at };
+        var overview = Overview(Normal, Healthy with { LostMembers = lost }, Member(Second));
+
+        Assert.StartsWith("10.0.0.3:4053 was lost", Assert.Single(In(overview)).Text, StringComparison.Ordinal);
+        Assert.False(Alerts.AreNodesHealthy(overview));
+        Assert.Single(In(overview with { Reports = overview.Reports.ToDictionary(r => r.Key, _ => overview.Reports[Second]) }));
+    }
+
+    [Fact]
     public void A_skipped_catalog_file_is_named_once_and_with_its_node_unless_all_nodes_skip_it()
     {
         var reports = new Dictionary<string, NodeReport?>

@@ -91,13 +91,26 @@ internal static class Alerts
                 $"The database's loss from {FormatSecond(loss.Since)} to {FormatSecond(loss.Until)} is {loss.Result}. "
                     + LossRules.Explain(loss));
         }
-
-        static string FormatSecond(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC";
     }
+
+    /// <summary>Uses every node's report, because this node may have started after the loss.</summary>
+    private static IEnumerable<Alert> ForLostMembers(OverviewData overview) =>
+        from report in overview.Reports.Values
+        from lost in report?.LostMembers?.AsEnumerable() ?? []
+        where overview.Cluster.Members.All(member => member.Address != lost.Key)
+        group lost.Value by ShardText.HostPort(lost.Key) into times
+        orderby times.Max() descending
+        select new Alert(
+            $"lost node {times.Key}", Severity.Warning,
+            $"{times.Key} was lost at {FormatSecond(times.Max())}, and has not come back. Other nodes take over its "
+                + "subscriptions. Check its log, and restart or replace it.",
+            "cluster");
+
+    private static string FormatSecond(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC";
 
     private static IEnumerable<Alert> ForNodes(OverviewData overview)
     {
-        foreach (var alert in ForLosses([.. overview.Reports.Values.OfType<NodeReport>()]))
+        foreach (var alert in ForLosses([.. overview.Reports.Values.OfType<NodeReport>()]).Concat(ForLostMembers(overview)))
         {
             yield return alert;
         }

@@ -32,6 +32,29 @@ public sealed class EndedSessionPageTests(Chromium chromium) : IClassFixture<Chr
     }
 
     [Theory]
+    [InlineData(false, "API key")]
+    [InlineData(true, "Your session has ended")]
+    public async Task Sign_out_that_cannot_be_stored_says_so(bool isCustomer, string nextPage)
+    {
+        await using var node = await ApiNode.StartAsync(KeyedNode.Keys);
+        node.Http.DefaultRequestHeaders.Authorization = new("Bearer", KeyedNode.OperatorKey);
+        await node.CreateAsync("customer-1", "https://127.0.0.1/old");
+        var link = (await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/link")).GetProperty("link").GetString()!;
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await (isCustomer ? window.OpenPortalAsync(link) : window.SignInAsync(KeyedNode.OperatorKey));
+        await node.Services.GetRequiredService<Database>().ExecuteAsync("ALTER TABLE webhook_sign_outs RENAME TO unreadable", []);
+
+        await window.By(AriaRole.Button, "Sign out").ClickAsync();
+
+        await window.SaysAsync("could not be stored");
+        Assert.DoesNotContain(await window.Page.Context.CookiesAsync(), cookie => cookie.Name == "webhook-session");
+        await window.AssertAccessibleAsync();
+        await window.ShootAsync("sign-out-not-stored");
+        await window.By(AriaRole.Link, "Continue").ClickAsync();
+        await window.SaysAsync(nextPage);
+    }
+
+    [Theory]
     [InlineData("--Webhook:ApiKeys:0:Role=reader")]
     [InlineData("--Webhook:ApiKeys:0:Key=another-key-of-these-tests")]
     public async Task Open_page_reaches_the_sign_in_page_after_its_key_is_demoted_or_removed(string change)

@@ -81,13 +81,29 @@ public sealed class SessionTests : IDisposable
         Assert.Equal(Session.GetId(after), Session.GetId(Assert.Single(await LiveAsync(before, after))));
     }
 
+    [Theory]
+    [InlineData(1, 60, null)]
+    [InlineData(1, 4, "hash")]
+    [InlineData(2, 60, "hash")]
+    public void An_emailed_link_replaces_the_session_of_a_portal_link_only_if_that_link_is_ending(
+        int generation, int minutesLeft, string? expected)
+    {
+        var now = DateTimeOffset.UtcNow;
+        var portal = CustomerSession.Create(new CustomerLink("customer-1", 1, "ops"), now.AddMinutes(minutesLeft), now);
+        var emailed = new CustomerLink("customer-1", generation, "mail") { Contact = "hash" };
+
+        var session = CustomerSession.Open(new ClaimsPrincipal(portal), emailed, now.AddDays(30), now);
+
+        Assert.Equal(expected, CustomerSession.GetLink(session)!.Contact);
+    }
+
     [Fact]
     public async Task Sign_out_during_an_outage_holds_on_its_node_and_is_stored_afterwards()
     {
         var user = new ClaimsPrincipal([Operator(), Customer("customer-1")]);
         await _signOuts.RunOnceAsync(default);
         await RenameTableAsync("webhook_sign_outs", "unreadable");
-        await _signOuts.AddAsync(user);
+        Assert.False(await _signOuts.AddAsync(user));
         Assert.Empty((await _sessions.RevalidateAsync(user)).Identities);
 
         await RenameTableAsync("unreadable", "webhook_sign_outs");
@@ -102,7 +118,7 @@ public sealed class SessionTests : IDisposable
     public async Task Restarted_node_accepts_earlier_staff_sessions_only_once_it_has_read_the_sign_outs()
     {
         var (signedOut, kept) = (Operator(), Operator());
-        await _signOuts.AddAsync(new ClaimsPrincipal(signedOut));
+        Assert.True(await _signOuts.AddAsync(new ClaimsPrincipal(signedOut)));
         _clock.Advance(TimeSpan.FromMinutes(1));
         using var restarted = StartSignOuts();
         Assert.False(await restarted.ContainsStaffAsync(Operator()));

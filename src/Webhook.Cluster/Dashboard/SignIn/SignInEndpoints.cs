@@ -94,15 +94,21 @@ internal static class SignInEndpoints
         var left = Session.FindStaff(context.User) is null
             ? CustomerSession.GetSubscriptions(context.User).FirstOrDefault()
             : null;
-        await signOuts.AddAsync(context.User);
+        var isStored = await signOuts.AddAsync(context.User);
         await context.SignOutAsync(Session.SchemeName);
         setups.Delete(context);
-        return Results.LocalRedirect(
-            PageForms.UrlFor(
-                context,
-                left is null
-                    ? Session.SignInPath
-                    : CustomerLinks.Page
-                        + QueryString.Create(Session.ReturnParameter, PageForms.UrlFor(context, $"/subscriptions/{left}"))));
+        var next = PageForms.UrlFor(
+            context,
+            left is null
+                ? Session.SignInPath
+                : CustomerLinks.Page
+                    + QueryString.Create(Session.ReturnParameter, PageForms.UrlFor(context, $"/subscriptions/{left}")));
+        if (isStored)
+        {
+            return Results.LocalRedirect(next);
+        }
+
+        return new RazorComponentResult<UnstoredSignOutPage>(
+            new Dictionary<string, object?> { [nameof(UnstoredSignOutPage.Next)] = next });
     }
 }

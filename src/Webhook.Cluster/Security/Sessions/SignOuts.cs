@@ -26,7 +26,8 @@ internal sealed partial class SignOuts(SignOutTable table, ConfirmedChanges chan
     protected override TimeSpan FirstDelay => TimeSpan.Zero;
 
     /// <summary>Ends the sessions of <paramref name="user"/>. If the database is unavailable, they are stored later.</summary>
-    public async Task AddAsync(ClaimsPrincipal user)
+    /// <returns>False if a sign-out is only in this node's memory so far.</returns>
+    public async Task<bool> AddAsync(ClaimsPrincipal user)
     {
         foreach (var session in user.Identities)
         {
@@ -54,6 +55,8 @@ internal sealed partial class SignOuts(SignOutTable table, ConfirmedChanges chan
         {
             LogFailure(DatabaseFault.Describe(e));
         }
+
+        return !user.Identities.Select(Session.GetId).OfType<string>().Any(_unstored.ContainsKey);
     }
 
     /// <summary>Call this after a restore, which has lost the sign-outs since the backup.</summary>

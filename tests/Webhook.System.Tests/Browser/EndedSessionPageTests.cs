@@ -42,11 +42,28 @@ public sealed class EndedSessionPageTests(Chromium chromium) : IClassFixture<Chr
         var link = (await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/link")).GetProperty("link").GetString()!;
         await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
         await (isCustomer ? window.OpenPortalAsync(link) : window.SignInAsync(KeyedNode.OperatorKey));
-        await node.Services.GetRequiredService<Database>().ExecuteAsync("ALTER TABLE webhook_sign_outs RENAME TO unreadable", []);
+        // A database that hangs gives the open page time to notice the sign-out before its response arrives.
+        var locked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var outage = node.Services.GetRequiredService<Database>().WriteAsync(
+            _ =>
+            {
+                locked.SetResult();
+                return released.Task;
+            },
+            CancellationToken.None);
+        await locked.Task;
+        try
+        {
+            await window.By(AriaRole.Button, "Sign out").ClickAsync();
+            await window.SaysAsync("could not be stored");
+        }
+        finally
+        {
+            released.SetResult();
+            await outage;
+        }
 
-        await window.By(AriaRole.Button, "Sign out").ClickAsync();
-
-        await window.SaysAsync("could not be stored");
         Assert.DoesNotContain(await window.Page.Context.CookiesAsync(), cookie => cookie.Name == "webhook-session");
         await window.AssertAccessibleAsync();
         await window.ShootAsync("sign-out-not-stored");

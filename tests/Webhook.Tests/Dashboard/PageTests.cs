@@ -55,7 +55,7 @@ public sealed class PageTests(SharedNode shared) : IClassFixture<SharedNode>
         var files = System.Text.RegularExpressions.Regex.Matches(html, "(?:src|href)=\"([^\"/]*[^\"]*\\.(?:js|css|svg))\"")
             .Select(m => m.Groups[1].Value)
             .ToList();
-        Assert.Equal(27, files.Count);
+        Assert.Equal(28, files.Count);
         foreach (var file in files)
         {
             using var answer = await visitor.GetAsync("/" + file);

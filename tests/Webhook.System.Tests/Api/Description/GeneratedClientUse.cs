@@ -56,6 +56,9 @@ public static class GeneratedClientUse
 
         Assert.Equal(Phase.Paused, (await client.PauseSubscriptionAsync(Id)).Phase);
         Assert.Equal(1, (await client.ReplayEventsAsync(Id, new ReplayBody { Events = ["event-1"] })).Queued);
+        Assert.Empty((await client.ListReplaysAsync(Id)).Replays);
+        await FailsAsync(404, "replay", () => client.ContinueReplayAsync(Id, "5f3a9c1e"));
+        await FailsAsync(404, "replay", () => client.DismissReplayAsync(Id, "5f3a9c1e"));
         Assert.Equal("undelivered", (await client.DropEventAsync(Id, "event-1")).State);
         Assert.Equal("#1", Assert.Single((await client.DropEventsAsync(Id, new() { Events = ["#1"] })).Not_found));
         var receipts = (await client.SendEventsAsync(new SendEventsBody

@@ -115,7 +115,8 @@ public sealed class RestorePageTests : IDisposable
         var paused = Regex.Matches(report, @"^  (customer-\d): ", RegexOptions.Multiline).Select(match => match.Groups[1].Value).ToList();
         Assert.Equal(isVolumeLost ? [Unchanged, Moved] : [Unchanged], paused);
         await UntilOutboxIsCurrentAsync();
-        await _shell.RunAsync(string.Join('\n', Regex.Matches(report, "(?m)^  webhook event drop .*").Select(line => line.Value)));
+        await _shell.RunAsync(
+            string.Join('\n', Regex.Matches(report, "(?m)^  webhook event drop .*").Select(line => line.Value)));
         foreach (var id in paused)
         {
             await _shell.RunAsync($"webhook subscription resume {id}");

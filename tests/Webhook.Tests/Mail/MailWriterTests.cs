@@ -125,6 +125,7 @@ public sealed class MailWriterTests
         CustomerNotice notice, SubscriptionView view, AttemptRecord attempt, bool isVerified = true, MailBrand? brand = null,
         DeliveryPolicy? policy = null) =>
         new MailWriter(new MailOptions { From = "webhooks@example.com" }, "https://webhooks.example.com", brand ?? new MailBrand("Platform")).Write(
-            new NoticeDetails(notice, StatusRules.AddTo(view, Policy, Now), [attempt], isVerified, policy ?? Policy), parkedNotifiedAt: null, outage: null,
+            new NoticeDetails(notice, StatusRules.AddTo(view, Policy, Now), [attempt], isVerified, policy ?? Policy),
+            parkedNotifiedAt: null, outage: null,
             new MailboxAddress("", "engineer@example.com"), new IssuedLink("https://webhooks.example.com/link#token", Now), Now);
 }

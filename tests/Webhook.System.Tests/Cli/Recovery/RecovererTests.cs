@@ -80,7 +80,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         var (report, _) = await RecoverAsync(node, export: null, incident.AuditLog, learners: null);
 
         Assert.Equal(
-            ["cancelled", "changed-late", "dropped", "dropped-many", "erased", "moved", "paused", "resumed", "rotated", "transferred"],
+            ["cancelled", "changed-late", "dropped", "dropped-many", "erased", "moved", "paused", "resumed", "rotated",
+                "transferred"],
             report.Paused);
         Assert.Equal(["returned", "signed-up", "signed-up-late"], report.Missing);
         Assert.True(report.HasOpenSteps);
@@ -93,7 +94,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
 
         var (report, _) = await RecoverAsync(node, incident.ExportWithoutSecrets, incident.AuditLog, "ann@example.com");
 
-        Assert.Equal(["changed-late", "dropped", "dropped-many", "returned", "rotated", "signed-up", "transferred"], report.Paused);
+        Assert.Equal(
+            ["changed-late", "dropped", "dropped-many", "returned", "rotated", "signed-up", "transferred"], report.Paused);
         Assert.Contains("authorization", Assert.Single(report.Reasons["signed-up"]).Text, StringComparison.Ordinal);
     }
 
@@ -123,7 +125,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             Assert.Equal(
                 ["  webhook event drop dropped after-backup", "  webhook event drop dropped -- --all"],
                 output.Split(Environment.NewLine).Where(line => line.Contains("event drop", StringComparison.Ordinal)));
-            Assert.Matches("(?s)outbox list.*resume.*event drop.*full queue.*lesson_outbox_kept WHERE.*lesson_outbox WHERE", output);
+            Assert.Matches(
+                "(?s)outbox list.*resume.*event drop.*full queue.*lesson_outbox_kept WHERE.*lesson_outbox WHERE", output);
             await Eventually.TrueAsync(
                 async () => RecoveryInput.ParseAuditLog($"{await node.GetAsync("/v1/audit")}").Exists(
                     change => change is { IsByRecovery: true, Subscription: "dropped-old" }),

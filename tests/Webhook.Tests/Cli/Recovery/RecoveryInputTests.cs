@@ -106,7 +106,8 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
     public void An_audit_entry_says_whether_it_names_every_discarded_event(string text, string ids, bool isComplete)
     {
         var parsed = DiscardedEvents.ParseIds(text);
-        Assert.Equal((ids, isComplete), (string.Join(' ', parsed.Events.Select(e => $"{e.EventId}={e.Number}")), parsed.IsComplete));
+        Assert.Equal(
+            (ids, isComplete), (string.Join(' ', parsed.Events.Select(e => $"{e.EventId}={e.Number}")), parsed.IsComplete));
     }
 
     [Fact]

@@ -2,11 +2,10 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Mime;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
 using Webhook.Bench.Measuring;
 using Webhook.Harness.Nodes;
 
@@ -27,19 +26,24 @@ internal static class EndpointRole
         var failures = new Option<string>("--failures") { Required = true };
         var certificate = new Option<string>("--certificate") { Required = true };
         var errorPage = new Option<bool>("--error-page");
-        var command = new Command(Name, "The endpoint process that a run starts") { arrivals, failures, certificate, errorPage };
+        var hosts = new Option<long>("--hosts");
+        var command = new Command(Name, "The endpoint process that a run starts")
+        {
+            arrivals, failures, certificate, errorPage, hosts,
+        };
         command.Hidden = true;
         command.SetAction((parsed, _) => RunAsync(
             parsed.GetRequiredValue(arrivals), parsed.GetRequiredValue(failures), parsed.GetRequiredValue(certificate),
-            parsed.GetValue(errorPage)));
+            parsed.GetValue(errorPage), parsed.GetValue(hosts)));
         return command;
     }
 
-    private static async Task<int> RunAsync(string arrivalsPath, string failuresPath, string certificatePath, bool hasErrorPage)
+    private static async Task<int> RunAsync(
+        string arrivalsPath, string failuresPath, string certificatePath, bool hasErrorPage, long hosts)
     {
         using var arrivals = TimesFile.Open(arrivalsPath);
         using var failures = TimesFile.Open(failuresPath);
-        using var certificate = CreateCertificate();
+        using var certificate = EndpointHosts.CreateRootCertificate();
         await File.WriteAllTextAsync(certificatePath, certificate.ExportCertificatePem());
         var (port, securePort) = (Ports.Free(), Ports.Free());
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -48,6 +52,15 @@ internal static class EndpointRole
             kestrel.Listen(IPAddress.Loopback, port);
             kestrel.Listen(IPAddress.Parse("127.0.0.2"), port);
             kestrel.Listen(IPAddress.Loopback, securePort, listen => listen.UseHttps(certificate));
+            for (var host = 0; host < hosts; host++)
+            {
+                var address = EndpointHosts.AddressOf(host);
+                var tls = EndpointHosts.CreateTlsOptions(address, certificate);
+                kestrel.Listen(address, securePort, listen => listen.UseHttps(new TlsHandshakeCallbackOptions
+                {
+                    OnConnection = _ => ValueTask.FromResult(tls),
+                }));
+            }
         });
         await using var app = builder.Build();
         app.Run(context => AnswerAsync(context, arrivals, failures, hasErrorPage));
@@ -112,16 +125,5 @@ internal static class EndpointRole
         {
             times.Note(number, Stopwatch.GetTimestamp());
         }
-    }
-
-    /// <summary>A self-signed certificate for <c>localhost</c>.</summary>
-    public static X509Certificate2 CreateCertificate()
-    {
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=localhost", key, HashAlgorithmName.SHA256);
-        var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName("localhost");
-        request.CertificateExtensions.Add(names.Build());
-        return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 }

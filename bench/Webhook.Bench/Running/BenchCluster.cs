@@ -132,6 +132,9 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>The same by HTTPS.</summary>
     public string SecureUrlOf(string path) => $"https://localhost:{_endpointPorts[1]}{path}";
 
+    /// <summary>A URL on a host of its own, up to <see cref="Scenario.CountHosts"/>.</summary>
+    public string SecureUrlOf(string path, long host) => $"https://{EndpointHosts.AddressOf(host)}:{_endpointPorts[1]}{path}";
+
     /// <summary>URLs of endpoints that mean harm, one for each way; none until <see cref="StartHostileAsync"/>.</summary>
     public IReadOnlyList<string> HostileUrls { get; private set; } = [];
 
@@ -172,15 +175,15 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     /// <summary>Creates subscriptions by their number, spread over the nodes.</summary>
     public Task SubscribeAsync(long first, long count, string path, int maxInFlight, CancellationToken cancellation) =>
-        SubscribeToAsync(first, count, UrlOf(path), maxInFlight, cancellation);
+        SubscribeToAsync(first, count, _ => UrlOf(path), maxInFlight, cancellation);
 
-    /// <summary>The same for any URL.</summary>
-    public Task SubscribeToAsync(long first, long count, string url, int maxInFlight, CancellationToken cancellation)
+    /// <summary>Creates subscriptions with the URL that <paramref name="urlOf"/> returns for each number.</summary>
+    public Task SubscribeToAsync(long first, long count, Func<long, string> urlOf, int maxInFlight, CancellationToken cancellation)
     {
         var options = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellation };
         return Parallel.ForAsync(first, first + count, options, async (number, _) =>
         {
-            var body = CustomerSettings.ToPutBody(SettingsOf(number, url) with { MaxInFlight = maxInFlight }, HasTypes);
+            var body = CustomerSettings.ToPutBody(SettingsOf(number, urlOf(number)) with { MaxInFlight = maxInFlight }, HasTypes);
             await _nodes[(int)(number % _nodes.Count)].PutSubscriptionAsync(EventIds.Subscription(number), body);
         });
     }
@@ -280,7 +283,7 @@ internal sealed class BenchCluster : IAsyncDisposable
     {
         _endpoint = RoleProcess.Start(
             EndpointRole.Name, _environment, "--arrivals", ArrivalsPath, "--failures", FailuresPath,
-            "--certificate", CertificatePath, $"--error-page={settings.ErrorPage}");
+            "--certificate", CertificatePath, $"--error-page={settings.ErrorPage}", $"--hosts={scenario.CountHosts(settings)}");
         _endpointPorts = (await _endpoint.LineAsync(cancellation)).Split(' ');
         ReferenceSeconds = settings.ReferenceSeconds;
         Plain = RoleProcess.Start(PlainRole.Name, _environment);

@@ -26,7 +26,7 @@ internal sealed class ProductionSetup(string folder)
     {
         await ToolRun.OfAsync([.. new NodeSetup().Invocation, "certificates", "create", folder]);
         var setup = new ProductionSetup(folder);
-        using var certificate = EndpointRole.CreateCertificate();
+        using var certificate = EndpointHosts.CreateRootCertificate();
         using var key = certificate.GetECDsaPrivateKey()!;
         await File.WriteAllTextAsync(setup.DatabaseCertificate, certificate.ExportCertificatePem());
         await server.RequireTlsAsync(certificate.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());

@@ -31,7 +31,7 @@ internal sealed class Attack : Scenario
         var next = Well;
         foreach (var url in cluster.HostileUrls)
         {
-            await cluster.SubscribeToAsync(next, OfEachWay, url, 1, cancellation);
+            await cluster.SubscribeToAsync(next, OfEachWay, _ => url, 1, cancellation);
             next += OfEachWay;
         }
 

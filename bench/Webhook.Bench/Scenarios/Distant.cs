@@ -5,22 +5,35 @@ using Webhook.Bench.Running;
 
 namespace Webhook.Bench.Scenarios;
 
-/// <summary>Pairs of equal loads by HTTPS, to endpoints that answer at once and after 100 ms: the second rate as a part of the first.</summary>
-internal sealed class Distant : ThroughputScenario
+/// <summary>Throughput over HTTPS, to endpoints that respond after 100 ms.</summary>
+/// <param name="isHostShared">Whether all customers use one host, such as an automation service, so that its limit applies.</param>
+internal sealed class Distant(bool isHostShared) : ThroughputScenario
 {
     private const long Customers = 3_000;
     private const long Events = 60_000;
     private const int InFlight = 4_000;
-    private const int WarmUpLoads = 3;
+    private const int WarmUpLoads = 6;
+    private const int HandshakesPerSecond = 200;
 
-    public override string Name => "distant";
+    public override string Name => isHostShared ? "distant-shared" : "distant";
 
-    public override string Description => "Throughput to 3,000 HTTPS endpoints that respond in 100 ms";
+    public override string Description => isHostShared
+        ? "Like distant, with all endpoints on one host"
+        : "Throughput to 3,000 HTTPS hosts that respond in 100 ms";
 
     public override IReadOnlyList<string> NodeSettings => [LocalhostByIPv6];
 
-    public override Task SubscribeAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
-        SubscribeAsync(cluster, settings, EndpointPaths.Distant, cancellation);
+    public override long CountHosts(BenchSettings settings) => isHostShared ? 0 : settings.Subscriptions ?? Customers;
+
+    public override async Task SubscribeAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
+    {
+        var customers = settings.Subscriptions ?? Customers;
+        await cluster.SubscribeToAsync(0, customers, number => UrlOf(cluster, number), 1, cancellation);
+
+        // Both ends of each handshake share this machine, so opening all connections at once would make many time out.
+        var first = new SendOrder(cluster.TakeEvents(customers), customers, customers, InFlight, HandshakesPerSecond);
+        await Load.RunAsync(cluster, first, cancellation);
+    }
 
     public override SendOrder NextLoad(BenchCluster cluster, BenchSettings settings)
     {
@@ -30,33 +43,30 @@ internal sealed class Distant : ThroughputScenario
 
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
+        await SubscribeAsync(cluster, settings, cancellation);
         for (var load = 0; load < WarmUpLoads; load++)
         {
-            await RunAsync(cluster, settings, cancellation);
+            await Load.RunAsync(cluster, NextLoad(cluster, settings), cancellation);
         }
+
+        await Load.PlainAsync(cluster, cancellation);
+        await Checkpoint.TakeAsync(cluster, cancellation);
     }
 
     public override async Task<Figures> RunAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
-        var near = await RateAsync(cluster, settings, EndpointPaths.Well, cancellation);
-        var distant = await RateAsync(cluster, settings, EndpointPaths.Distant, cancellation);
-        return new Figures
-        {
-            ["deliveries/s, answers at once"] = near,
-            ["deliveries/s, answers after 100 ms"] = distant,
-            ["answers after 100 ms of at once"] = distant / near,
-        };
-    }
-
-    private static Task SubscribeAsync(
-        BenchCluster cluster, BenchSettings settings, string path, CancellationToken cancellation) =>
-        cluster.SubscribeToAsync(0, settings.Subscriptions ?? Customers, cluster.SecureUrlOf(path), 1, cancellation);
-
-    private async Task<double> RateAsync(
-        BenchCluster cluster, BenchSettings settings, string path, CancellationToken cancellation)
-    {
-        await SubscribeAsync(cluster, settings, path, cancellation);
+        var figures = new Figures();
+        var meter = await CostMeter.StartAsync(cluster);
         var order = NextLoad(cluster, settings);
-        return order.Count / (await Load.RunAsync(cluster, order, cancellation)).Seconds;
+        var rate = order.Count / (await Load.RunAsync(cluster, order, cancellation)).Seconds;
+        await meter.ReadAsync(figures, order.Count);
+        var plain = await Load.PlainAsync(cluster, cancellation);
+        figures["deliveries/s"] = rate;
+        figures["plain POSTs/s"] = plain;
+        figures["deliveries of plain POSTs"] = rate / plain;
+        return figures;
     }
+
+    private string UrlOf(BenchCluster cluster, long number) =>
+        isHostShared ? cluster.SecureUrlOf(EndpointPaths.Distant) : cluster.SecureUrlOf(EndpointPaths.Distant, number);
 }

@@ -65,7 +65,7 @@ internal static class FullOutbox
         for (var put = 0L; ; put += PutsAtATime)
         {
             await Parallel.ForAsync(put, put + PutsAtATime, cancellation, async (number, _) =>
-                await cluster.SubscribeToAsync(0, 1, $"{cluster.UrlOf(EndpointPaths.Gated)}?n={number}", 1, cancellation));
+                await cluster.SubscribeToAsync(0, 1, _ => $"{cluster.UrlOf(EndpointPaths.Gated)}?n={number}", 1, cancellation));
             var latest = await DatabaseSize.SnapshotAsync(cluster.Database, EventIds.Subscription(0), cancellation);
             if (latest.Sequence > earlier.Sequence)
             {

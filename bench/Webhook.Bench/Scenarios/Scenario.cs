@@ -37,6 +37,9 @@ internal abstract class Scenario
     /// <summary>How late the database's answers are to arrive at the nodes.</summary>
     public virtual TimeSpan DatabaseLate => TimeSpan.Zero;
 
+    /// <summary>How many hosts the endpoint needs for customers that don't share one.</summary>
+    public virtual long CountHosts(BenchSettings settings) => 0;
+
     /// <summary>Configures PostgreSQL before any node starts.</summary>
     public virtual Task PrepareDatabaseAsync(PostgresServer server, CancellationToken cancellation) => Task.CompletedTask;
 

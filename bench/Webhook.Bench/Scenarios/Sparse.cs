@@ -50,7 +50,7 @@ internal sealed class Sparse : Scenario
 
     private static async Task<double> NodeAsync(BenchCluster cluster, string path, long events, CancellationToken cancellation)
     {
-        await cluster.SubscribeToAsync(0, Customers, cluster.SecureUrlOf(path), 1, cancellation);
+        await cluster.SubscribeToAsync(0, Customers, _ => cluster.SecureUrlOf(path), 1, cancellation);
         return await MicrosecondsAsync(() => cluster.Nodes.Select(n => n.ProcessId), async () =>
         {
             await Load.RunAsync(cluster, new SendOrder(cluster.TakeEvents(events), events, Customers, 1_000), cancellation);

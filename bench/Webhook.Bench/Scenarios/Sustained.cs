@@ -35,6 +35,8 @@ internal sealed class Sustained(ThroughputScenario scenario, TimeSpan minuteLeng
 
     public override TimeSpan DatabaseLate => scenario.DatabaseLate;
 
+    public override long CountHosts(BenchSettings settings) => scenario.CountHosts(settings);
+
     public override Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
         scenario.SubscribeAsync(cluster, settings, cancellation);
 

@@ -10,6 +10,9 @@ internal sealed class ImportWindow
     private const int RefusalsInRun = 3;
     private const int MaxProbeWindow = 100;
 
+    /// <summary>Keeps the fastest endpoint busy between two round trips, and limits the wait if it suddenly slows down.</summary>
+    private const int MaxWindowPerRequest = 100;
+
     private static readonly TimeSpan Horizon = TimeSpan.FromSeconds(3);
 
     private readonly Queue<(TimeSpan At, long Handled)> _samples = new();
@@ -33,9 +36,9 @@ internal sealed class ImportWindow
         }
 
         var minimum = Math.Max(2 * share.MaxInFlight, FindMinimum(share));
-        var window = Math.Max(Handled(share) - _samples.Peek().Handled, minimum);
+        var handled = Math.Min(Handled(share) - _samples.Peek().Handled, MaxWindowPerRequest * share.MaxInFlight);
         _previous = share;
-        return (int)Math.Min(window, share.MaxDue);
+        return (int)Math.Min(Math.Max(handled, minimum), share.MaxDue);
     }
 
     private static long Handled(QueueShare share) => share.Delivered + share.Refused;

@@ -38,27 +38,19 @@ internal sealed record QueueShare(
     public bool IsHalfFree(int window) => 2 * Due <= window && 2 * DueBytes <= MaxDueBytes;
 
     /// <summary>Why the import must not wait for room for a payload of this size; null if it can continue.</summary>
-    public string? FindObstacle(string subscription, int payloadBytes)
+    public string? FindObstacle(string subscription, int payloadBytes) => Phase switch
     {
-        if (QueueLimit == 0)
-        {
-            return "The node does not report the size of its queues. Upgrade all nodes first.";
-        }
-
-        return Phase switch
-        {
-            nameof(Domain.Phase.Paused) => $"The subscription is paused. Run `webhook subscription resume {subscription}`.",
-            nameof(Domain.Phase.Suspended) =>
-                "The subscription is suspended, because its endpoint has failed or refused all recent attempts. See "
-                + $"`webhook subscription attempts {subscription}`, fix the cause, and run "
-                + $"`webhook subscription resume {subscription}`.",
-            nameof(Domain.Phase.Cancelled) => "The subscription is cancelled.",
-            _ when Due == 0 && (FreeEvents(MaxDue) <= 0 || FreeBytes < payloadBytes) =>
-                $"Refused events fill half of the queue. {DescribeRefused()} Deferred events are parked after their retries. "
-                + "Replay or discard the parked events.",
-            _ => null,
-        };
-    }
+        nameof(Domain.Phase.Paused) => $"The subscription is paused. Run `webhook subscription resume {subscription}`.",
+        nameof(Domain.Phase.Suspended) =>
+            "The subscription is suspended, because its endpoint has failed or refused all recent attempts. See "
+            + $"`webhook subscription attempts {subscription}`, fix the cause, and run "
+            + $"`webhook subscription resume {subscription}`.",
+        nameof(Domain.Phase.Cancelled) => "The subscription is cancelled.",
+        _ when Due == 0 && (FreeEvents(MaxDue) <= 0 || FreeBytes < payloadBytes) =>
+            $"Refused events fill half of the queue. {DescribeRefused()} Deferred events are parked after their retries. "
+            + "Replay or discard the parked events.",
+        _ => null,
+    };
 
     public string DescribeRefused()
     {

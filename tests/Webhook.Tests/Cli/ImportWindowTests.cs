@@ -9,13 +9,15 @@ public sealed class ImportWindowTests
     private readonly ImportWindow _window = new();
 
     [Theory]
-    [InlineData(1, 3)]
-    [InlineData(5, 15)]
-    [InlineData(100, 300)]
-    [InlineData(10_000, 1_000)]
-    public void Import_keeps_the_endpoint_busy_with_three_seconds_of_work_and_at_most_a_tenth_of_the_queue(int rate, int expected)
+    [InlineData(1, 1, 3)]
+    [InlineData(5, 1, 15)]
+    [InlineData(2_000, 1, 100)]
+    [InlineData(100, 8, 300)]
+    [InlineData(10_000, 32, 1_000)]
+    public void Import_keeps_the_endpoint_busy_with_at_most_three_seconds_of_work_100_responses_and_a_tenth_of_the_queue(
+        int rate, int maxInFlight, int expected)
     {
-        var share = Empty with { Delivered = 1_000_000 };
+        var share = Empty with { Delivered = 1_000_000, MaxInFlight = maxInFlight };
         var maxDue = 0;
         for (var tick = 0; tick < 1_000; tick++)
         {
@@ -35,7 +37,7 @@ public sealed class ImportWindowTests
     public void Window_shrinks_when_the_endpoint_slows_down()
     {
         Assert.Equal(2, Update(0, Empty));
-        Assert.Equal(800, Update(1, Empty with { Delivered = 800, Undelivered = 1 }));
+        Assert.Equal(100, Update(1, Empty with { Delivered = 800, Undelivered = 1 }));
         Assert.Equal(15, Update(4, Empty with { Delivered = 815, Undelivered = 1 }));
     }
 

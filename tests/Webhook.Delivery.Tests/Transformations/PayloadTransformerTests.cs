@@ -121,6 +121,12 @@ public class PayloadTransformerTests
         Assert.NotEqual(EventUuid.Create("customer-1", "event-7"), EventUuid.Create("customer-2", "event-7"));
     }
 
+    [Fact]
+    public void Group_by_collects_the_items_of_each_text_key_in_order_and_skips_items_without_a_key() => Assert.Equal(
+        """{"b":[{"k":"b","n":1},{"k":"b","n":4}],"a":[{"k":"a","n":2}]}""",
+        TextOf(PayloadTransformer.Transform(
+            "group_by(items, &k)", """{"items":[{"k":"b","n":1},{"k":"a","n":2},{"n":3},{"k":"b","n":4}]}"""u8.ToArray())));
+
     [Theory]
     [InlineData("group_by(people, &teacher)")]
     [InlineData("from_items([[email, 'learner'], [email, 'manager']])")]

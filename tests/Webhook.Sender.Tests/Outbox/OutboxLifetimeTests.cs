@@ -25,6 +25,25 @@ public sealed class OutboxLifetimeTests(ServiceDatabases databases) : IClassFixt
         Assert.Equal(["47-hours-old"], await database.KeptIdsAsync());
     }
 
+    [Fact]
+    public async Task Service_purges_the_next_batch_at_once_after_a_full_one()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, TimeSpan.FromDays(2));
+        await database.InsertKeptAsync(hoursAgo: 49);
+        await database.ExecuteAsync(
+            """
+            WITH RECURSIVE numbers(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 2500)
+            INSERT INTO lesson_outbox_kept (id, subscription_id, event_id, payload, accepted, received_at)
+            SELECT id + n, subscription_id, event_id || n, payload, accepted, received_at FROM lesson_outbox_kept, numbers
+            """);
+        Assert.Equal(2_501, (await database.KeptIdsAsync()).Count);
+
+        await using var service = await ServiceHost.StartAsync(database.Connect, new FakeLessonEventSender());
+
+        // Otherwise the next batch follows after a minute.
+        await Eventually.TrueAsync(async () => await database.KeptIdsAsync() is [], "the service purges all", seconds: 30);
+    }
+
     [Theory]
     [MemberData(nameof(Kinds))]
     public async Task Kept_events_outlast_an_outage_and_an_incomplete_outbox_and_only_a_real_purge_is_recorded(string kind)

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Api;
@@ -381,6 +383,24 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     {
         await _node.CreateAsync("find-4", "http://127.0.0.1:9/hook");
         Assert.Equal(0, (await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/find-4/replay", body)).GetProperty("queued").GetInt32());
+    }
+
+    [Fact]
+    public async Task Curl_command_is_signed_with_the_subscriptions_secret()
+    {
+        var key = RandomNumberGenerator.GetBytes(32);
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        var settings = new { callback_url = endpoint.Url, secret = $"whsec_{Convert.ToBase64String(key)}" };
+        await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/signed-curl", JsonSerializer.Serialize(settings));
+        await _node.SendAsync("signed-curl", "event-1");
+        await endpoint.CountAsync(1);
+
+        var curl = (await _node.GetAsync("/v1/subscriptions/signed-curl/events/event-1")).GetProperty("curl").GetString()!;
+
+        var timestamp = Regex.Match(curl, @"webhook-timestamp: (\d+)").Groups[1].Value;
+        byte[] signed = [.. Encoding.UTF8.GetBytes($"event-1.{timestamp}."), .. endpoint.All[0].Body];
+        var signature = Convert.ToBase64String(HMACSHA256.HashData(key, signed));
+        Assert.Contains($"'webhook-signature: v1,{signature}'", curl, StringComparison.Ordinal);
     }
 
     [Fact]

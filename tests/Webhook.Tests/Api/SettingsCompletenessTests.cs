@@ -11,6 +11,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cli;
 using Webhook.Cli.Transfer;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Api.Subscriptions;
@@ -223,13 +224,13 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         }
 
         await Eventually.TrueAsync(
-            async () => (await _node.GetAsync("/v1/audit")).GetProperty("changes").EnumerateArray().Any(entry =>
-                $"{entry.GetProperty("subscription")}" == id && $"{entry.GetProperty("detail")}".Split(", ").Contains(name)),
+            async () => (await _node.GetAsync($"/v1/audit?subscription={id}")).GetProperty("changes").EnumerateArray()
+                .Any(entry => $"{entry.GetProperty("detail")}".Split(", ").Contains(name)),
             $"the audit log names {name}");
         JsonElement[] responses =
         [
             shown,
-            await _node.GetAsync("/v1/audit"),
+            await _node.GetAsync($"/v1/audit?subscription={id}"),
             await _node.GetAsync("/v1/export"),
             await _node.OkAsync(HttpMethod.Post, "/v1/export/secrets")
         ];

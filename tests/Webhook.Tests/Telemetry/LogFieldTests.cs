@@ -3,40 +3,50 @@ using System.Text.RegularExpressions;
 namespace Webhook.Tests.Telemetry;
 
 /// <summary>
-/// Operators query logs by field, so a message's wording may change, but not its placeholders. <c>log-fields.txt</c> has a line
-/// for each message that has fields: its class, and the fields in alphabetical order.
+/// Operators query logs by field, so a message may change its wording and get more placeholders, but must keep the released ones.
+/// <c>log-fields.txt</c> has a line for each released message that has fields: its class, and the fields in alphabetical order.
 /// </summary>
 public sealed partial class LogFieldTests
 {
-    private static readonly string[] Pinned =
-        File.ReadAllLines(Repository.PathOf("tests", "Webhook.Tests", "Telemetry", "log-fields.txt"));
-
-    private static readonly string[] Logged = [.. SourceFiles().SelectMany(DescribeMessages)];
+    private static readonly string ReleasedPath = Repository.PathOf("tests", "Webhook.Tests", "Telemetry", "log-fields.txt");
 
     [Fact]
-    public void Every_log_message_keeps_its_fields()
+    public void Every_released_log_message_keeps_its_fields()
     {
-        var missing = Subtract(Pinned, Logged);
+        List<string> logged = [.. SourceFiles().SelectMany(DescribeMessages).Order(StringComparer.Ordinal)];
+
+        var missing = FindMissing(File.ReadAllLines(ReleasedPath), logged);
+
         Assert.True(missing.Count == 0, $"Never rename or remove a log field. No longer logged:\n{string.Join('\n', missing)}");
+        if (Environment.GetEnvironmentVariable("WRITE_LOG_FIELDS") == "1")
+        {
+            File.WriteAllLines(ReleasedPath, logged);
+        }
     }
 
     [Fact]
-    public void Every_log_message_has_its_fields_pinned()
+    public void A_new_field_or_message_is_allowed_but_one_message_cannot_stand_in_for_two()
     {
-        var added = Subtract(Logged, Pinned);
-        Assert.True(added.Count == 0, $"Add these lines to log-fields.txt:\n{string.Join('\n', added)}");
+        string[] released = ["Sweep: Fault", "Sweep: Count Fault"];
+
+        Assert.Empty(FindMissing(released, ["Sweep: Count Fault Id", "Sweep: Fault Id", "Other: Id"]));
+        Assert.Equal(["Sweep: Fault"], FindMissing(released, ["Sweep: Count Fault", "Other: Fault"]));
     }
 
-    /// <summary>Unlike <c>Except</c>, this counts equal lines, because a class can log the same fields in two messages.</summary>
-    private static List<string> Subtract(string[] lines, string[] others)
+    private static List<string> FindMissing(string[] released, List<string> logged)
     {
-        var rest = lines.ToList();
-        foreach (var other in others)
+        var unmatched = logged.Select(line => line.Split(' ')).OrderBy(words => words.Length).ToList();
+        var missing = new List<string>();
+        foreach (var line in released.OrderByDescending(line => line.Count(c => c == ' ')))
         {
-            rest.Remove(other);
+            var match = unmatched.Find(words => line.Split(' ').All(words.Contains));
+            if (match is null || !unmatched.Remove(match))
+            {
+                missing.Add(line);
+            }
         }
 
-        return rest;
+        return missing;
     }
 
     private static IEnumerable<string> SourceFiles() =>

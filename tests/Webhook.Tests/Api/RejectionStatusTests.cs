@@ -25,7 +25,7 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
         Assert.DoesNotContain("Ann", view.GetRawText(), StringComparison.Ordinal);
         Assert.Matches("rejected +2, .*user.team is unknown", await RunAsync("show", id));
         await Eventually.TrueAsync(async () => await IsListedAsync(id), "the list's filter finds it");
-        Assert.Matches($@"(?m)^{id}\trejected\t.*\t2\r?$", await RunAsync("list", "--problem", "rejected"));
+        Assert.Matches($@"(?m)^{id}\trejected\t.*\t2\r?$", await RunAsync("list", "--problem", "rejected", "--after", id[..^1]));
 
         await Node.SendAsync(id, "first");
         await Node.AwaitAsync(id, v => CountOf(v) == 1, "the resent event is no longer counted");
@@ -60,6 +60,32 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
         await Node.AwaitAsync(id, v => CountOf(v) == 1, "it is counted");
         await RunAsync("resolve", id, "--all");
         await Node.SendAsync(id, "late");
+        await Eventually.TrueAsync(
+            async () => (await Node.GetAsync($"/v1/subscriptions/{id}/rejections")).GetProperty("rejections")[0]
+                .TryGetProperty("accepted_later", out var accepted) && accepted.GetBoolean(),
+            "the rejection says that the event was accepted");
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task An_event_that_was_invalid_before_a_cancellation_counts_as_accepted_after_its_resend()
+    {
+        const string id = "invalid-then-cancelled";
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 200);
+        await Node.CreateAsync(id, endpoint.Url);
+        await RejectAsync(id, "early");
+        await Node.AwaitAsync(id, v => CountOf(v) == 1, "it is counted");
+        await Node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{id}");
+        await Node.CreateAsync(id, endpoint.Url);
+        // The first change to the rejections in a new generation ends the former warning.
+        await Eventually.TrueAsync(
+            async () => (await Node.GetAsync($"/v1/subscriptions?after={id[..^1]}&limit=1")).GetProperty("subscriptions")[0]
+                .GetProperty("generation").GetInt32() == 2,
+            "the list has the new generation");
+        await RunAsync("resolve", id, "--all");
+
+        await Node.SendAsync(id, "early");
+
         await Eventually.TrueAsync(
             async () => (await Node.GetAsync($"/v1/subscriptions/{id}/rejections")).GetProperty("rejections")[0]
                 .TryGetProperty("accepted_later", out var accepted) && accepted.GetBoolean(),
@@ -109,8 +135,8 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
     private async Task RejectAsync(string id, string eventId) => await Node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", Payload, eventId);
 
     private async Task<bool> IsListedAsync(string id) =>
-        (await Node.GetAsync("/v1/subscriptions?rejected=true")).GetProperty("subscriptions").EnumerateArray()
-            .Any(row => row.GetProperty("id").GetString() == id);
+        (await Node.GetAsync($"/v1/subscriptions?rejected=true&after={id[..^1]}")).GetProperty("subscriptions")
+            .EnumerateArray().Any(row => row.GetProperty("id").GetString() == id);
 
     private async Task<string> RunAsync(params string[] arguments)
     {

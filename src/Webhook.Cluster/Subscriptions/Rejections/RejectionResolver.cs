@@ -2,6 +2,7 @@ using System.Diagnostics;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain.Commands;
@@ -66,14 +67,8 @@ public sealed partial class RejectionResolver(
     protected override partial void LogFailure(string fault);
 
     private Task<List<string>> FindAffectedAsync(List<string> ids, CancellationToken cancellationToken) => database.ReadAsync(
-        connection => connection.GetTable<RejectionCounts.CountRecord>()
-            .Where(r => ids.Contains(r.Subscription) && r.Tracked == 1 && r.Events > 0).Select(r => r.Subscription)
-            .Union(Open(connection)
-                .Where(r => ids.Contains(r.Subscription)
-                    && (r.Reason == nameof(RejectReason.OutboxFull) || r.Reason == nameof(RejectReason.NoSubscription)
-                        || r.Status == RejectionRecord.Resolved))
-                .Select(r => r.Subscription))
-            .ToListAsync(cancellationToken),
+        connection => Open(connection).Where(r => ids.Contains(r.Subscription) && r.Reason != nameof(RejectReason.Overloaded))
+            .Select(r => r.Subscription).Distinct().ToListAsync(cancellationToken),
         cancellationToken);
 
     private async Task<bool> ResolveAsync(string id, CancellationToken cancellationToken)
@@ -111,10 +106,9 @@ public sealed partial class RejectionResolver(
         return connection.GetTable<RejectionRecord>().Where(r =>
             r.EventId != "" && r.Reason != nameof(RejectReason.Conflict)
             && (r.Status == RejectionRecord.Unresolved
-                // A cancellation can last for weeks, and its events are sent again only afterwards.
-                || (r.Reason == nameof(RejectReason.NoSubscription) && r.AcceptedLater == null)
+                // A cancellation ends the warning, but can last for weeks, and events are sent again only afterwards.
+                || (r.AcceptedLater == null && r.Status == null && r.Retryable == 0)
                 // A resolved rejection is shown as not delivered, which a late resend must correct.
-                || ((r.Retryable == 1 || r.Status == RejectionRecord.Resolved)
-                    && r.AcceptedLater == null && r.RejectedAt > since)));
+                || (r.AcceptedLater == null && r.RejectedAt > since)));
     }
 }

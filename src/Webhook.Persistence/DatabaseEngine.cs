@@ -142,7 +142,7 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     public virtual Task<ServerIdentity> ReadServerIdentityAsync(DataConnection connection, CancellationToken cancellationToken) =>
         Task.FromResult(new ServerIdentity(""));
 
-    // compat: 0.3
+    // old data: 0.3
     /// <summary>Vacuums a database file that has a journal, but lacks <paramref name="table"/>.</summary>
     /// <exception cref="DbException">The file cannot be written.</exception>
     public virtual Task VacuumIfMissingAsync(Database database, string table, CancellationToken cancellationToken) =>

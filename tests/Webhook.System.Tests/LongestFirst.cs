@@ -53,7 +53,7 @@ internal sealed class LongestFirst(
         nameof(Persistence.MySqlTests), nameof(Persistence.NodeReadsTests), nameof(Subscriptions.Learners.LearnerErasureTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
         nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
-        nameof(Hosting.DatabaseCopyTests), nameof(Subscriptions.FailoverRepairTests),
+        nameof(Hosting.DatabaseCopyTests), nameof(Actors.FailoverRepairTests),
     ];
 
     protected override async Task<RunSummary> RunTestCollectionsAsync(IMessageBus messages, CancellationTokenSource cancellation)

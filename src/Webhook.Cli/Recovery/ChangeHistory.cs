@@ -115,7 +115,7 @@ internal sealed class ChangeHistory
     private bool IsExportEntry(AuditChange change) =>
         change.Change == AuditNames.ExportSecrets && (change.At - ExportedAt)?.Duration() <= NodeClockTolerance;
 
-    // compat: 0.9
+    // old data: 0.9
     /// <summary>Limits the CLI's time to that of the latest audited export that is large enough.</summary>
     /// <remarks>A smaller export has failed, and the operator has fallen back on an earlier file.</remarks>
     private DateTimeOffset? FindExportTime(ImportFile export)

@@ -19,7 +19,8 @@ namespace Webhook.Cluster.Actors;
 /// <param name="Meter">Counts attempts and journal failures.</param>
 /// <param name="Receipts">Counts receipts, and logs and stores rejections.</param>
 /// <param name="Outcomes">Logs the outcomes of attempts.</param>
-/// <param name="Stopped">What earlier incarnations have left for the next.</param>
+/// <param name="Stopped">The states that earlier incarnations have left for the next.</param>
+/// <param name="Backoffs">Delays POSTs after an incarnation has failed to record one.</param>
 /// <param name="Region">The shard region, for rerouting messages.</param>
 /// <param name="Operators">Sends notifications to the operators' subscription.</param>
 /// <param name="Pruner">Deletes payloads from the journal.</param>
@@ -37,6 +38,7 @@ public sealed record SubscriptionServices(
     ReceiptRecorder Receipts,
     DeliveryLog Outcomes,
     StoppedActors Stopped,
+    PostBackoffs Backoffs,
     IRequiredActor<SubscriptionActor> Region,
     IOperatorNotifier Operators,
     IJournalPruner Pruner,
@@ -65,7 +67,7 @@ public interface ISubscriptionListWriter
 
 public interface ILostRecords
 {
-    /// <summary>Compares a state with the database, and stores it if the decision is <see cref="Repair.Restore"/>.</summary>
+    /// <summary>Compares a state with the database, and stores it on <see cref="RepairAction.Restore"/>.</summary>
     /// <param name="subscriptionId">The subscription.</param>
     /// <param name="known">A state that was already durable.</param>
     /// <param name="lineage">The records that the state was built from.</param>

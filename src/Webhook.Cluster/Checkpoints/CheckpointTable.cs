@@ -134,12 +134,12 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
 
     private static async Task MigrateAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken)
     {
-        // compat: 0.10
+        // old data: 0.10
         await TableDefinition.AddColumnAsync(connection, Name, "retired_for", RetiredForType, cancellationToken);
         await DeleteLeftoversAsync(connection, cancellationToken);
     }
 
-    // compat: 0.6
+    // old data: 0.6
     /// <summary>
     /// Restoring a backup of an older version can leave this table in place, with checkpoints that cover lost events. Such a
     /// backup lacks the sweep's row, so the row is then newer than those checkpoints.

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Components.Endpoints;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard;

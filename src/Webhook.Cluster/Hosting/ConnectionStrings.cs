@@ -34,7 +34,7 @@ internal static class ConnectionStrings
         }
     }
 
-    // compat: 0.3
+    // old data: 0.3
     /// <summary>
     /// Returns the SQLite file that version 0.3.0 would use with <paramref name="configuration"/>, if that file exists. That
     /// version did not expand <c>~</c> and did not read <c>appsettings.json</c> from the working directory.

@@ -166,7 +166,7 @@ public static partial class Node
         string[] args, ConfigurationManager configuration, bool argumentsOnly, Action<WebhookOptions>? adjust,
         bool leavesSqlite = false)
     {
-        // compat: 0.3
+        // old data: 0.3
         // Find the SQLite file that 0.3.0 would have used. If this version resolves the path differently, startup fails instead
         // of silently using another database.
         var before = leavesSqlite ? null : ConnectionStrings.FindVersion030File(configuration);

@@ -85,7 +85,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
     /// <exception cref="System.Data.Common.DbException">The database is unavailable, or the user lacks permission.</exception>
     internal static async Task CreateAsync(Database database, CancellationToken cancellationToken)
     {
-        // compat: 0.3
+        // old data: 0.3
         // Version 0.3.0 did not overwrite deleted data. Its files are recognized by the absence of the sweep table.
         await database.Engine.VacuumIfMissingAsync(database, SweepTable.Name, cancellationToken);
         await DatabaseSchema.CreateAsync(database, Tables, cancellationToken);

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Hosting;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Telemetry;
 using Webhook.Messages;
 

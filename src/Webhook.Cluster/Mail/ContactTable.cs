@@ -4,6 +4,7 @@ using LinqToDB.Async;
 using LinqToDB.Data;
 using LinqToDB.Linq;
 using LinqToDB.Mapping;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Security;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Notifications;
@@ -15,7 +16,7 @@ namespace Webhook.Cluster.Mail;
 /// Stores each subscription's contact verification status, the address notified last, and its <see cref="SentNotices"/>.
 /// Addresses are stored as hashes (<see cref="CustomerLinks.HashContact"/>), so a new address starts out unverified.
 /// </summary>
-public sealed class ContactTable(Database database, TimeProvider? clock = null, ConfirmedChanges? changes = null)
+public sealed class ContactTable(Database database, TimeProvider clock, ConfirmedChanges changes)
     : IRepeater<ContactTable.StatusChange>
 {
     public const string Name = "webhook_contacts";
@@ -189,27 +190,28 @@ public sealed class ContactTable(Database database, TimeProvider? clock = null, 
             .Set(r => r.VerificationCount, 0);
     }
 
-    /// <summary>Stores and remembers a change. Its time follows the stored time, even if another node's clock is ahead.</summary>
     private async Task<bool> ChangeStatusAsync(
+        StatusChange change, Expression<Func<ContactRecord, bool>> condition, CancellationToken cancellationToken) =>
+        await changes.WriteAsync(this, () => StoreAsync(change, condition, cancellationToken)) is not null;
+
+    /// <summary>
+    /// Returns the change with its time, or null if the condition fails. That time follows the stored time, even if another
+    /// node's clock is ahead.
+    /// </summary>
+    private async Task<StatusChange?> StoreAsync(
         StatusChange change, Expression<Func<ContactRecord, bool>> condition, CancellationToken cancellationToken)
     {
-        var round = changes?.Round;
         var isChanged = false;
         await WriteAsync(
             async connection =>
             {
                 var row = await LockAsync(connection, change.Id, cancellationToken);
                 var storedAt = await row.Select(r => r.StatusAt).FirstAsync(cancellationToken) ?? 0;
-                change = change with { At = Math.Max((clock ?? TimeProvider.System).GetUtcNow().UtcTicks, storedAt + 1) };
+                change = change with { At = Math.Max(clock.GetUtcNow().UtcTicks, storedAt + 1) };
                 isChanged = await SetStatus(row.Where(condition), change).UpdateAsync(cancellationToken) > 0;
             },
             cancellationToken);
-        if (isChanged)
-        {
-            changes?.Add(this, change, writtenIn: round);
-        }
-
-        return isChanged;
+        return isChanged ? change : null;
     }
 
     private Task<bool> RestoreAsync(StatusChange change, CancellationToken cancellationToken) => TryUpdateAsync(
@@ -261,17 +263,17 @@ public sealed class ContactTable(Database database, TimeProvider? clock = null, 
         return table.Where(r => r.Id == subscriptionId);
     }
 
-    // compat: 0.5 created the table without the columns for rate-limiting verification emails.
+    // old data: 0.5 created the table without the columns for rate-limiting verification emails.
     private static async Task AddColumnsAsync(
         DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
         await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_to", AddressType, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_at", NumberType, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "verification_count", NumberType, cancellationToken);
-        // compat: 0.8
+        // old data: 0.8
         await TableDefinition.AddColumnAsync(connection, Name, "filter_told_at", "bigint NULL", cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "certificate_told_for", "bigint NULL", cancellationToken);
-        // compat: 0.20
+        // old data: 0.20
         await TableDefinition.AddColumnAsync(connection, Name, "status_at", "bigint NULL", cancellationToken);
     }
 

@@ -3,7 +3,6 @@ using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using Webhook.Persistence;
 
 namespace Webhook.Cluster.Mail;
 
@@ -21,20 +20,6 @@ internal sealed partial class ContactVerification(
         if (options.IsOn && await contacts.ResetIfChangedAsync(view, cancellationToken))
         {
             await outages.SaveAsync(view.Id, null, cancellationToken);
-        }
-    }
-
-    // compat: 0.20
-    /// <summary>Stores the contact's status for a reactivated subscription's new generation, where older nodes look.</summary>
-    public async Task CarryOverAsync(SubscriptionView reactivated)
-    {
-        try
-        {
-            await contacts.GetStatusAsync(reactivated, default);
-        }
-        catch (Exception e) when (Database.IsFault(e))
-        {
-            // The next read of the status does the same.
         }
     }
 

@@ -1,4 +1,5 @@
 using MimeKit;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;

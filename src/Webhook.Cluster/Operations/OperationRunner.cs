@@ -1,7 +1,7 @@
 using System.Security.Claims;
 using Microsoft.AspNetCore.Authorization;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;

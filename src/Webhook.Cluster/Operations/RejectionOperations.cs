@@ -1,4 +1,4 @@
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;

@@ -1,3 +1,4 @@
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Subscriptions;

@@ -1,6 +1,7 @@
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Mapping;
+using Webhook.Cluster.Repair;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Security;
@@ -13,7 +14,7 @@ namespace Webhook.Cluster.Security;
 /// A revocation raises the number at least to the seconds since 2026. After the database has lost revocations, a plain count
 /// would reach the number of a revoked link again.
 /// </remarks>
-public sealed class LinkRevocations(Database database, TimeProvider clock, ConfirmedChanges? changes = null)
+public sealed class LinkRevocations(Database database, TimeProvider clock, ConfirmedChanges changes)
     : IRepeater<LinkRevocations.Revocation>
 {
     /// <summary>The table has rows only for ids that have been invited or whose links have been revoked.</summary>
@@ -64,12 +65,9 @@ public sealed class LinkRevocations(Database database, TimeProvider clock, Confi
         }
     }
 
-    private async Task RaiseAsync(string subscription, int step, int minimum, CancellationToken cancellationToken)
-    {
-        var round = changes?.Round;
-        var number = await WriteAsync(subscription, step, minimum, cancellationToken);
-        changes?.Add(this, new Revocation(subscription, number), writtenIn: round);
-    }
+    private async Task RaiseAsync(string subscription, int step, int minimum, CancellationToken cancellationToken) =>
+        await changes.WriteAsync<Revocation>(
+            this, async () => new Revocation(subscription, await WriteAsync(subscription, step, minimum, cancellationToken)));
 
     /// <summary>
     /// Stores and returns the greater of <paramref name="minimum"/> and the current number plus <paramref name="step"/>.

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Security;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

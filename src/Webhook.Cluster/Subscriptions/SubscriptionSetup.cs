@@ -20,8 +20,8 @@ internal static class SubscriptionSetup
         this IServiceCollection services, TimeSpan retryInterval, string publicUrl) => services
         .AddSingleton(s => MemoryBudget.ForProcess(
             GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, s.GetRequiredService<Database>().Engine.MaxConcurrentRecoveries))
-        .AddSingleton(s => new StoppedActors(
-            retryInterval < MaxWriteBackoff ? retryInterval : MaxWriteBackoff, s.GetRequiredService<MemoryBudget>()))
+        .AddSingleton(new PostBackoffs(retryInterval < MaxWriteBackoff ? retryInterval : MaxWriteBackoff))
+        .AddSingleton<StoppedActors>()
         .AddSingleton<LostRecords>()
         .AddSingleton(s => new SubscriptionDirectory(s.GetRequiredService<Database>(), () => HasJoined(s)))
         .AddSingleton<SubscriptionClient>()

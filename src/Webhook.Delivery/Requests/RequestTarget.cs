@@ -37,7 +37,7 @@ internal static class RequestTarget
         return new Uri($"{url.Scheme}://{(isAscii ? url.Authority : HostOf(url) + port)}{Encode(written)}", AsWritten);
     }
 
-    // compat: 0.3 accepted host names that have no ASCII (IDNA) form.
+    // old data: 0.3 accepted host names that have no ASCII (IDNA) form.
     /// <summary>The host in ASCII, or as registered if it has no ASCII form.</summary>
     public static string HostOf(Uri url) => HostName.ToAscii(url) ?? url.Host;
 

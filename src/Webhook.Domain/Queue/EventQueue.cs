@@ -236,7 +236,7 @@ public sealed record EventQueue(
                 .Aggregate(events, (all, e) => all.SetItem(e.Position, e with { Reason = e.Reason! with { Excerpt = null } }));
     }
 
-    // compat: 0.4
+    // old data: 0.4
     /// <summary>Whether any event lacks a sequence number, which versions up to 0.4 did not assign.</summary>
     public bool HasUnnumbered => Queued.Values.Concat(Parked.Values).Any(held => held.Number == 0);
 

@@ -65,7 +65,7 @@ public sealed record AttemptRecord(
         }
 
         var error = Status is not null ? null
-            // compat: 0.6
+            // old data: 0.6
             : this is { Outcome: Outcome.TransformationFailed, ErrorKind: ErrorKind.Other } ? "Transformation failed."
             : ErrorSummary.From(Error, ErrorKind);
         return Excerpt is null && error == Error

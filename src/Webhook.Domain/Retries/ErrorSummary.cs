@@ -17,7 +17,7 @@ public static partial class ErrorSummary
         "Transformation failed",
     ];
 
-    // compat: 0.5
+    // old data: 0.5
     [GeneratedRegex("^(?:HTTP|The endpoint answered) ([0-9]{3})")]
     private static partial Regex Status { get; }
 

@@ -30,12 +30,12 @@ internal static class RepairRules
         var hasOnlyOwnRecords = isOwnHistory && stored.LastRecord == shared && stored.LastSnapshot <= sequence;
         var repair = otherOwnerAt switch
         {
-            null when isEarlierRestore && hasOnlyOwnRecords => Repair.Restore,
-            null when hasState => Repair.None,
-            null when hasOnlyOwnRecords => Repair.Restore,
+            null when isEarlierRestore && hasOnlyOwnRecords => RepairAction.Restore,
+            null when hasState => RepairAction.None,
+            null when hasOnlyOwnRecords => RepairAction.Restore,
             // An owner that is behind has missed a late write. A resent event makes it write, fail and recover again.
-            { } owner when hasState && owner >= sequence => Repair.None,
-            _ => Repair.Resend,
+            { } owner when hasState && owner >= sequence => RepairAction.None,
+            _ => RepairAction.Resend,
         };
         return new RepairDecision(repair, stored.LastRecord);
     }
@@ -44,7 +44,7 @@ internal static class RepairRules
     /// <param name="decision">The decision about the incarnation's own state.</param>
     /// <param name="ahead">The incarnation's state now, including its pending writes.</param>
     public static bool IsOvertaken(RepairDecision decision, SubscriptionState ahead) =>
-        decision.Repair == Repair.Resend || decision.LastRecord > ahead.LastRecord;
+        decision.Action == RepairAction.Resend || decision.LastRecord > ahead.LastRecord;
 
     /// <summary>The queued and parked events of a state that cannot be restored, oldest first, as far as the limits go.</summary>
     public static IEnumerable<QueuedEvent> EventsToResend(SubscriptionState state, DateTimeOffset stoppedAt) =>
@@ -84,7 +84,7 @@ internal static class RepairRules
 }
 
 /// <summary>What to do with a state in memory.</summary>
-public enum Repair
+public enum RepairAction
 {
     /// <summary>The database has the state, so the copy in memory can be discarded.</summary>
     None,
@@ -97,9 +97,9 @@ public enum Repair
 }
 
 /// <summary>The result of comparing a state in memory with the database.</summary>
-/// <param name="Repair">What to do with the state.</param>
+/// <param name="Action">What to do with the state.</param>
 /// <param name="LastRecord">The number of the journal's last record at the time of the comparison.</param>
-public sealed record RepairDecision(Repair Repair, long LastRecord);
+public sealed record RepairDecision(RepairAction Action, long LastRecord);
 
 /// <summary>What the database has of a subscription, seen from a state in memory.</summary>
 /// <param name="Closest">The last record whose number is not beyond the state's; null if there is none.</param>

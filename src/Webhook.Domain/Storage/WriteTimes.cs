@@ -7,15 +7,7 @@ namespace Webhook.Domain;
 /// <param name="LastChange">The time of the last change by a person or an import, which no sender resends.</param>
 public readonly record struct WriteTimes(DateTimeOffset LastWrite, DateTimeOffset LastChange)
 {
-    public static bool IsChange(SubscriptionEvent record) => record switch
-    {
-        EventAccepted or EventsAccepted or EventsDelivered => false,
-        SubscriptionResumed resumed => resumed.IsNewData != true,
-        _ => record is SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled
-            or SubscriptionPaused or ParkedEventReplayed or DeliveredEventReplayed or EventDropped or EventsErased,
-    };
-
-    public WriteTimes With(SubscriptionEvent record, DateTimeOffset at) => Max(new(at, IsChange(record) ? at : default));
+    public WriteTimes With(SubscriptionEvent record, DateTimeOffset at) => Max(new(at, record.IsUserChange ? at : default));
 
     /// <summary>A restore writes everything again, and the next failover can lose it again.</summary>
     public WriteTimes RestoredAt(DateTimeOffset at) => Max(new(at, LastChange == default ? default : at));

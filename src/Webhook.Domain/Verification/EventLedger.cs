@@ -37,11 +37,11 @@ internal sealed class EventLedger(DateTimeOffset retainedSince)
     /// <summary>The outcomes of events up to this number may have been lost in a failover.</summary>
     private long _openUntilFailover;
 
-    // compat: 0.5
+    // old data: 0.5
     /// <summary>Each explains one gap, because version 0.5.0 deleted dropped and erased events without a tombstone.</summary>
     private long _dropsWithoutTombstone;
 
-    // compat: 0.4
+    // old data: 0.4
     /// <summary>The outcomes of events that have no sequence number.</summary>
     private (long Delivered, long Removed) _unnumbered;
 
@@ -119,7 +119,7 @@ internal sealed class EventLedger(DateTimeOffset retainedSince)
                 // The events may have expired during the cancellation, which leaves no record.
                 _open.Clear();
                 break;
-            // compat: 0.4
+            // old data: 0.4
             // This record assigns numbers that no acceptance record contains.
             case EventsNumbered:
                 _open.Clear();

@@ -25,7 +25,7 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
     private readonly NumberSet _corruptPayloads = new();
     private NumberSet _missingHistory = new();
 
-    // compat: 0.4
+    // old data: 0.4
     /// <summary>Gaps before the first numbered event. Older versions kept writing after a failover, and left no marker.</summary>
     private NumberSet _missingEarlyHistory = new();
 

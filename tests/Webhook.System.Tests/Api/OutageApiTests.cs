@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Api;

@@ -17,12 +17,14 @@ public sealed class DependencyTests
         ["Hosting"],
         ["Api", "Dashboard"],
         ["Operations"],
-        ["Checkpoints", "Ingestion", "Mail"],
+        ["Checkpoints", "Mail"],
         ["Subscriptions"],
+        ["Ingestion"],
         ["Actors"],
         ["Clustering"],
         ["Telemetry"],
         ["Security"],
+        ["Repair"],
         ["Catalog", "Problems", "Sweeps"],
     ];
 

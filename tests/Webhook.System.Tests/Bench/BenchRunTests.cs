@@ -55,7 +55,7 @@ public sealed class BenchRunTests
         var settings = new BenchSettings(
             "distant", DatabaseKind.Sqlite, Nodes: 1, Rounds: 1, Events: 20, Subscriptions: 10, InFlight: 10, output, [],
             ReferenceSeconds: 0.1);
-        var scenario = new Sustained(new Distant(), minuteLength: TimeSpan.FromSeconds(1));
+        var scenario = new Sustained(new Distant(isHostShared: false), minuteLength: TimeSpan.FromSeconds(1));
 
         Assert.Equal(0, await BenchRun.RunAsync(scenario, settings with { Minutes = 5, Heap = 512 }, CancellationToken.None));
 

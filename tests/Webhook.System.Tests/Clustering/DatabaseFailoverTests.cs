@@ -223,7 +223,7 @@ public sealed class DatabaseFailoverTests
     private static Task AwaitLogAsync(LocalNode node, string text) =>
         Eventually.TrueAsync(() => Task.FromResult(node.Output.Contains(text, StringComparison.Ordinal)), () => $"'{text}' in:\n{node.Output}", Timeout);
 
-    private static DateTimeOffset? LostSince(LocalNode node) => node.Services.GetRequiredService<NodeState>().Report().RecordsLostSince;
+    private static DateTimeOffset? LostSince(LocalNode node) => node.Services.GetRequiredService<DatabaseLosses>().Since;
 
     private static string ShardOf(string id) => new SubscriptionMessageExtractor().ShardId(id);
 }

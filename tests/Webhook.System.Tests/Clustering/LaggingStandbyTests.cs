@@ -99,8 +99,7 @@ public sealed class LaggingStandbyTests : IAsyncLifetime, IDisposable
         await _outbox.UntilHandedOverAsync();
         Assert.Equal(["removed", "unknown"], (await ReadStatementAsync("dropping")).Select(line => line.Trim()).Order());
         Assert.DoesNotContain(await ReadStatementAsync("busy"), line => line.EndsWith("removed", StringComparison.Ordinal));
-        var found = await CallAsync(HttpMethod.Post, "learners/search", new { id = ErasedLearner });
-        Assert.Empty(found.GetProperty("events").EnumerateArray());
+        Assert.Empty(await ScanAsync("learners/search"));
         Assert.Equal(1, _endpoint.TimesOf("erasing", "erased-during"));
         Assert.False(_endpoint.Has("emptied", "during"), "A discarded event was delivered.");
         Assert.False(_endpoint.Has("moved", "after"), "An event went to the former URL.");
@@ -142,7 +141,7 @@ public sealed class LaggingStandbyTests : IAsyncLifetime, IDisposable
     private static Task<int> ReadRevocationAsync(Servers servers)
     {
         var database = Database.Open(servers.Nodes.Provider, $"{servers.Nodes.ConnectionString};Pooling=false");
-        return new LinkRevocations(database, TimeProvider.System).ReadAsync("busy");
+        return new LinkRevocations(database, TimeProvider.System, Changes.NeverRepeated()).ReadAsync("busy");
     }
 
     private async Task MakeEveryKindOfChangeAsync()
@@ -154,7 +153,7 @@ public sealed class LaggingStandbyTests : IAsyncLifetime, IDisposable
         await SendAsync("erased-during", ["erasing"], ErasedLearner);
         await AwaitStatementAsync(
             "erasing", "before delivered", "during delivered", "erased-before delivered", "erased-during delivered");
-        await CallAsync(HttpMethod.Post, "erasures", new { id = ErasedLearner });
+        Assert.Equal(["erased-before", "erased-during"], (await ScanAsync("erasures")).Order());
         await Node.CreateSubscriptionAsync("moved", _endpoint.UrlOf("elsewhere"));
         await Node.CommandAsync("rotated", "secret");
         await CallAsync(HttpMethod.Delete, "subscriptions/cancelled");
@@ -241,6 +240,22 @@ public sealed class LaggingStandbyTests : IAsyncLifetime, IDisposable
             () => $"{route} succeeds: {text}",
             Timeout);
         return text.Length == 0 ? default : JsonElement.Parse(text);
+    }
+
+    /// <summary>Returns the erased learner's event ids. A scan that runs out of time returns a cursor, and must go on.</summary>
+    private async Task<List<string>> ScanAsync(string route)
+    {
+        var eventIds = new List<string>();
+        string? after = null;
+        do
+        {
+            var page = await CallAsync(HttpMethod.Post, route, new { id = ErasedLearner, after });
+            eventIds.AddRange(page.GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event_id").GetString()!));
+            after = page.GetProperty("next").GetString();
+        }
+        while (after is not null);
+
+        return eventIds;
     }
 
     private async Task<List<string>> ReadSettingsAsync() =>

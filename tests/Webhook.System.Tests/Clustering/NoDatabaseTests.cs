@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Repair;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
@@ -45,8 +45,8 @@ public sealed class NoDatabaseTests
         links.First.Restart();
         links.Second.Restart();
         await DeliverAsync(peer, endpoint);
-        var stopped = cut.Services.GetRequiredService<StoppedActors>();
-        await Eventually.TrueAsync(() => stopped is { Rounds.Current: > 0, IsRepairing: false }, () => cut.Output);
+        var rounds = cut.Services.GetRequiredService<RepairRounds>();
+        await Eventually.TrueAsync(() => rounds is { Current: > 0, Status.IsCheckingStates: false }, () => cut.Output);
         links.Second.TargetPort = null;
         links.Second.Restart();
         await Eventually.TrueAsync(() => system.WhenTerminated.IsCompleted, () => $"the node exits; {cut.Output}", seconds: 60);

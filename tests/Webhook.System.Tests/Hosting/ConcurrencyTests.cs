@@ -1,4 +1,4 @@
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
 using static Webhook.Tests.Subscriptions.Listing.ListRows;

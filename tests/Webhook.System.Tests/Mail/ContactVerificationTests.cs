@@ -3,9 +3,9 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Notifications;
 using Webhook.Persistence;
@@ -103,7 +103,7 @@ public sealed class ContactVerificationTests
         async Task<string?> StatusAsync() => (await node.GetAsync("/v1/subscriptions/customer-1/contact")).GetProperty("status").GetString();
     }
 
-    // compat: 0.5 created the table without the rate-limit columns.
+    // old data: 0.5 created the table without the rate-limit columns.
     [Theory]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
@@ -126,7 +126,7 @@ public sealed class ContactVerificationTests
             await connection.ExecuteAsync($"INSERT INTO webhook_contacts (id, confirmed) VALUES ('customer-1', '{CustomerLinks.HashContact(view)}')");
         }
 
-        var contacts = new ContactTable(database);
+        var contacts = new ContactTable(database, TimeProvider.System, Changes.NeverRepeated());
         var next = VerificationLimit.Unused.Add("contact", DateTimeOffset.UtcNow);
         foreach (var id in new[] { "customer-1", "without-a-row" })
         {
@@ -147,7 +147,8 @@ public sealed class ContactVerificationTests
     public async Task A_status_can_be_saved_again_but_only_force_reverses_it(string provider)
     {
         using var folder = new TempFolder();
-        var contacts = new ContactTable(await AnyDatabase.OpenEmptyAsync(provider, folder));
+        var contacts = new ContactTable(
+            await AnyDatabase.OpenEmptyAsync(provider, folder), TimeProvider.System, Changes.NeverRepeated());
 
         foreach (var isVerified in new[] { true, false })
         {

@@ -84,7 +84,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
         await new JournalTable(database).InsertAsync([new SerializedRecord("a", 2, 1, [1], "m", 1, "writer")]);
         new DatabaseKeyRepository(database, _ => null).Add("key-1", new XElement("key"));
         Assert.True(await new MemberTable(database).ClaimAsync("node", "process", [], CancellationToken.None));
-        var links = new LinkRevocations(database, TimeProvider.System);
+        var links = new LinkRevocations(database, TimeProvider.System, Changes.NeverRepeated());
         await links.RevokeAsync("a", CancellationToken.None);
 
         var commits = await database.ReadAsync(connection => connection.QueryToListAsync<string>("SELECT name || ' ' || setting FROM commits"));

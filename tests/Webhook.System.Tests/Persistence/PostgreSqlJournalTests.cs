@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using LinqToDB.Data;
 using Npgsql;
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Persistence;

@@ -5,8 +5,10 @@ using System.Text.Json;
 using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
@@ -84,7 +86,7 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
         Assert.True(await OpensAsync(replacement));
 
         // Another node's revocation, which this node does not remember.
-        await new LinkRevocations(Get<Database>(), TimeProvider.System).RevokeAsync(Id, default);
+        await new LinkRevocations(Get<Database>(), TimeProvider.System, Changes.NeverRepeated()).RevokeAsync(Id, default);
         await RepeatAsync();
         Assert.False(await OpensAsync(replacement));
     }
@@ -121,7 +123,7 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
         Assert.Equal("declined", await GetContactStatusAsync());
 
         // These changes go through another node, whose clock is behind.
-        var elsewhere = new ContactTable(Get<Database>(), new LaterClock(TimeSpan.FromMinutes(-5)));
+        var elsewhere = new ContactTable(Get<Database>(), new LaterClock(TimeSpan.FromMinutes(-5)), Changes.NeverRepeated());
         await SetContactAsync("owner@example.com");
         var owner = CustomerLinks.HashContact(await GetViewAsync())!;
         await elsewhere.SaveStatusAsync(Id, owner, isVerified: true, force: false, default);
@@ -188,7 +190,7 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
     private async Task FailOverAsync()
     {
         await AwaitHeartbeatAsync();
-        var round = Get<ConfirmedChanges>().Round;
+        var round = Get<RepairRounds>().Current;
         await using var primary = await OpenPrimaryAsync();
         await Eventually.TrueAsync(TryRestore, "the file is not locked");
         await AwaitRepeatAsync(round);
@@ -199,13 +201,13 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
     /// <summary>As after a restart of the database server, which loses nothing.</summary>
     private Task RepeatAsync()
     {
-        var round = Get<ConfirmedChanges>().Round;
+        var round = Get<RepairRounds>().Current;
         Get<DatabaseLosses>().Suspect();
         return AwaitRepeatAsync(round);
     }
 
     private Task AwaitRepeatAsync(int formerRound) => Eventually.TrueAsync(
-        () => Get<ConfirmedChanges>().Round > formerRound && !Get<ConfirmedChanges>().Status.IsRepeating,
+        () => Get<RepairRounds>().Current > formerRound && !Get<RepairRounds>().Status.IsRepeatingChanges,
         "the changes are repeated", seconds: 90);
 
     private async Task AwaitHeartbeatAsync()

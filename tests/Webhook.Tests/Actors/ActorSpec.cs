@@ -6,6 +6,7 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -60,7 +61,8 @@ public abstract class ActorSpec : TestKit
             new WebhookMeter(Measured.Meters),
             Measured.CreateRecorder(),
             new DeliveryLog(NullLogger<DeliveryLog>.Instance, TimeProvider.System),
-            new StoppedActors(Interval, memory),
+            new StoppedActors(new RepairRounds(), memory),
+            new PostBackoffs(Interval),
             Region: Surroundings,
             Operators: Surroundings,
             Pruner: Surroundings,
@@ -71,6 +73,8 @@ public abstract class ActorSpec : TestKit
 
     /// <summary>What the next actor gets, and shares with those before it. A test replaces what it is about.</summary>
     protected SubscriptionServices Services { get; set; }
+
+    protected RepairRounds Rounds => Services.Stopped.Rounds;
 
     internal FakePostQueue Posts { get; }
 
@@ -141,7 +145,11 @@ public abstract class ActorSpec : TestKit
     /// <summary>Starts an actor that gets nothing from earlier incarnations but their journal.</summary>
     protected IActorRef StartOnAnotherNode()
     {
-        Services = Services with { Stopped = new StoppedActors(Interval, Services.Memory) };
+        Services = Services with
+        {
+            Stopped = new StoppedActors(new RepairRounds(), Services.Memory),
+            Backoffs = new PostBackoffs(Interval),
+        };
         return StartActor();
     }
 

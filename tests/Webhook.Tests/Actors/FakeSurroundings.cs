@@ -18,7 +18,7 @@ internal sealed class FakeSurroundings(IActorRef region)
     public Func<PayloadDeletion, Task> OnPrune { get; set; } = _ => Task.CompletedTask;
 
     public Func<SubscriptionSnapshot, Task<RepairDecision>> OnRepair { get; set; } =
-        known => Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
+        known => Task.FromResult(new RepairDecision(RepairAction.None, known.State.LastRecord));
 
     public ConcurrentQueue<SubscriptionListRow> Rows { get; } = new();
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Repair;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
@@ -135,7 +136,7 @@ public sealed class WaitingBacklogTests : ActorSpec
         Array.ForEach(Customers, StoreBacklog);
         // An unloaded subscription would keep its state for an hour after its creation.
         Time.Advance(TimeSpan.FromHours(1));
-        Services = Services with { Stopped = new StoppedActors(Interval, Services.Memory) };
+        Services = Services with { Stopped = new StoppedActors(new RepairRounds(), Services.Memory) };
         _others.Hold(EventQueue.None, NoRoom);
         foreach (var id in Customers)
         {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Repair;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
@@ -18,7 +19,7 @@ public sealed class WindowUnloadingTests : ActorSpec
     public WindowUnloadingTests()
     {
         var memory = new MemoryBudget(long.MaxValue, Budget);
-        Services = Services with { Memory = memory, Stopped = new StoppedActors(Interval, memory) };
+        Services = Services with { Memory = memory, Stopped = new StoppedActors(new RepairRounds(), memory) };
         _others = new MemoryBudget.Share(memory);
     }
 
@@ -32,7 +33,7 @@ public sealed class WindowUnloadingTests : ActorSpec
         var checks = 0;
         Surroundings.OnRepair = known => Interlocked.Increment(ref checks) == 1
             ? Task.FromException<RepairDecision>(new TimeoutException())
-            : Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
+            : Task.FromResult(new RepairDecision(RepairAction.None, known.State.LastRecord));
         var startedAt = Time.Now;
 
         Fill(1);
@@ -64,10 +65,10 @@ public sealed class WindowUnloadingTests : ActorSpec
         {
             if (Interlocked.Increment(ref checks) == 1)
             {
-                Services.Stopped.Rounds.Begin();
+                Rounds.Begin();
             }
 
-            return Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
+            return Task.FromResult(new RepairDecision(RepairAction.None, known.State.LastRecord));
         };
 
         Fill(1);
@@ -83,7 +84,7 @@ public sealed class WindowUnloadingTests : ActorSpec
         RepairDecision? decision = null;
         Surroundings.OnRepair = known =>
         {
-            decision = new RepairDecision(Repair.None, known.State.LastRecord);
+            decision = new RepairDecision(RepairAction.None, known.State.LastRecord);
             return check.Task;
         };
         Fill(1);
@@ -165,7 +166,7 @@ public sealed class WindowUnloadingTests : ActorSpec
         Surroundings.OnRepair = known =>
         {
             isChecked = true;
-            return Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord));
+            return Task.FromResult(new RepairDecision(RepairAction.None, known.State.LastRecord));
         };
 
         Fill(1.2);

@@ -46,7 +46,7 @@ public sealed class WriteFailureTests : ActorSpec
         post.Answer(200);
         Accept(actor, 2);
         Posts.Next();
-        Assert.Null(Services.Stopped.FindBackoff(Id));
+        Assert.Null(Services.Backoffs.Find(Id, Time.Now));
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class WriteFailureTests : ActorSpec
         actor.Tell(Event(1), TestActor);
         FishForMessage(m => m is Rejected { Reason: RejectReason.Overloaded });
         ExpectTerminated(actor);
-        Assert.Null(Services.Stopped.FindBackoff(Id));
+        Assert.Null(Services.Backoffs.Find(Id, Time.Now));
     }
 
     [Fact]

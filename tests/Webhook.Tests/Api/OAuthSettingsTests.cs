@@ -49,7 +49,7 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
         foreach (var text in new[]
         {
             found, report, await _node.GetAsync("/v1/subscriptions/oauth-1"),
-            await _node.GetAsync("/v1/subscriptions/oauth-1/attempts"), await _node.GetAsync("/v1/audit")
+            await _node.GetAsync("/v1/subscriptions/oauth-1/attempts"), await _node.GetAsync("/v1/audit?subscription=oauth-1")
         })
         {
             Assert.DoesNotContain("s3cr", text.GetRawText(), StringComparison.Ordinal);

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -106,10 +106,9 @@ public sealed class ReactivationTests(SharedNode shared) : IClassFixture<SharedN
 
         await shared.Node.OkAsync(HttpMethod.Put, Path, Body(""));
 
-        // The opposite status is refused only if the row has the new generation's hash, which 0.20.0 needs too.
         var view = await ViewAsync();
-        Assert.False(await contacts.SaveStatusAsync(_id, CustomerLinks.HashContact(view)!, !isVerified, force: false, default));
         Assert.Equal(status, await contacts.GetStatusAsync(view, default));
+        Assert.False(await contacts.SaveStatusAsync(_id, CustomerLinks.HashContact(view)!, !isVerified, force: false, default));
         Assert.Equal(ContactStatus.None, await contacts.GetStatusAsync(view with { ContactEmail = "b@example.com" }, default));
     }
 

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;
 using Webhook.Messages;
@@ -19,7 +20,8 @@ public sealed class CheckpointTableTests : IDisposable
     private static readonly DateTimeOffset Noon = new(2026, 3, 1, 12, 0, 0, 250, TimeSpan.Zero);
 
     private readonly TempFolder _folder = new();
-    private readonly DatabaseLosses _losses = new(new Measured().Meters, TimeProvider.System, NullLogger<DatabaseLosses>.Instance);
+    private readonly DatabaseLosses _losses =
+        new(new RepairRounds(), new Measured().Meters, TimeProvider.System, NullLogger<DatabaseLosses>.Instance);
 
     public static TheoryData<string> Providers => [DatabaseProvider.Sqlite, DatabaseProvider.PostgreSql, DatabaseProvider.MySql];
 

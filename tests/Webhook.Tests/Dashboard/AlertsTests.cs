@@ -252,7 +252,8 @@ public sealed class AlertsTests
     [Fact]
     public void A_database_that_lost_records_is_an_error_with_the_time_although_all_nodes_are_healthy()
     {
-        var report = Healthy with { RecordsLostSince = new DateTimeOffset(2026, 3, 1, 12, 0, 7, TimeSpan.Zero) };
+        var since = new DateTimeOffset(2026, 3, 1, 12, 0, 7, TimeSpan.Zero);
+        var report = Healthy with { Losses = [new LossResult(since, since.AddMinutes(1))] };
         var alert = Assert.Single(In(Overview(Normal, report, Member(Second))));
         Assert.Equal(Severity.Error, alert.Severity);
         Assert.Contains("2026-03-01 12:00:07 UTC", alert.Text, StringComparison.Ordinal);

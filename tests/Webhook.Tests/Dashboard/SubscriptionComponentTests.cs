@@ -3,11 +3,11 @@ using Microsoft.AspNetCore.Components.Web;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using MudBlazor;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Dashboard;
 using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 using Webhook.Tests.Operations;
 

@@ -1,9 +1,9 @@
 using System.Reflection;
 using MySqlConnector;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Subscriptions.Retention;

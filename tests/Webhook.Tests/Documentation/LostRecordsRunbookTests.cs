@@ -44,7 +44,7 @@ public sealed class LostRecordsRunbookTests(SharedNode shared) : IClassFixture<S
     private async Task<string[]> LoseTwoRevocationsAsync()
     {
         var anHourAgo = new LinkRevocations(
-            _node.Services.GetRequiredService<Database>(), new LaterClock(TimeSpan.FromHours(-1)));
+            _node.Services.GetRequiredService<Database>(), new LaterClock(TimeSpan.FromHours(-1)), Changes.NeverRepeated());
         var before = await CreateLinkAsync();
         await anHourAgo.RevokeAsync(_id, default);
         var between = await CreateLinkAsync();

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 
 namespace Webhook.Tests;
 

@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Actors;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Tests;

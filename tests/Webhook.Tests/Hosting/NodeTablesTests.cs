@@ -63,7 +63,7 @@ public sealed class NodeTablesTests : IDisposable
     public async Task Revocation_stores_the_greater_of_the_next_number_and_the_seconds_since_2026(string provider)
     {
         var clock = new FakeTimeProvider(Noon);
-        var links = new LinkRevocations(await AnyDatabase.OpenAsync(provider, _folder), clock);
+        var links = new LinkRevocations(await AnyDatabase.OpenAsync(provider, _folder), clock, Changes.NeverRepeated());
         await links.RevokeAsync("a", default);
         Assert.Equal(43_200, await links.ReadAsync("a"));
         await links.RevokeAsync("a", default);

@@ -3,9 +3,9 @@ using Akka.Actor;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Catalog;
 using Webhook.Cluster.Ingestion;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 

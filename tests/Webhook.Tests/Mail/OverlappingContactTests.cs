@@ -1,6 +1,7 @@
 using System.Net;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Dashboard.Subscriptions;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;

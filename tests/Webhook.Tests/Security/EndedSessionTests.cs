@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Components.Authorization;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;

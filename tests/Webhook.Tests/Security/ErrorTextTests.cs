@@ -36,7 +36,7 @@ public sealed class ErrorTextTests : IDisposable
         Assert.Contains(Learner, preview.GetProperty("error").GetString(), StringComparison.Ordinal);
     }
 
-    // compat: 0.6
+    // old data: 0.6
     [Theory]
     [SystemTest]
     [InlineData(Outcome.TransformationFailed, ErrorKind.Other, false)]

@@ -23,7 +23,7 @@ public sealed class SessionTests : IDisposable
 
     public SessionTests()
     {
-        _revocations = new LinkRevocations(_folder.OpenDatabase(), _clock);
+        _revocations = new LinkRevocations(_folder.OpenDatabase(), _clock, Changes.NeverRepeated());
         _signOuts = StartSignOuts();
         _sessions = CreateValidator(Keys, _signOuts);
     }
@@ -171,7 +171,7 @@ public sealed class SessionTests : IDisposable
         var (old, other) = (Customer("customer-1"), Customer("customer-2"));
         Assert.Equal(2, (await LiveAsync(old, other)).Count);
 
-        await new LinkRevocations(_folder.OpenDatabase(), _clock).RevokeAsync("customer-1", default);
+        await new LinkRevocations(_folder.OpenDatabase(), _clock, Changes.NeverRepeated()).RevokeAsync("customer-1", default);
 
         var made = Customer("customer-1", await _revocations.ReadAsync("customer-1"));
         Assert.Equal([Session.GetId(other), Session.GetId(made)], (await LiveAsync(old, other, made)).Select(Session.GetId));
@@ -266,8 +266,7 @@ public sealed class SessionTests : IDisposable
     }
 
     private SignOuts StartSignOuts() => new(
-        new SignOutTable(_folder.OpenDatabase()), new ConfirmedChanges(_clock, NullLogger<ConfirmedChanges>.Instance), _clock,
-        NullLogger<SignOuts>.Instance);
+        new SignOutTable(_folder.OpenDatabase()), Changes.NeverRepeated(), _clock, NullLogger<SignOuts>.Instance);
 
     private SessionValidator CreateValidator(ApiKeyRing keys, SignOuts signOuts) => new(
         keys, new SignInOptions(), signOuts, _revocations,

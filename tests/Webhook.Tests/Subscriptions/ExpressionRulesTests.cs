@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Delivery.Transformations;

@@ -32,7 +32,7 @@ internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At, bool
 /// <param name="Filtered">True if a filter left the event out; otherwise null.</param>
 /// <param name="FilterError">True if the filter gave an error; otherwise null.</param>
 /// <param name="FilterUndecided">True if the filter gave null; otherwise null.</param>
-/// <param name="LearnerHash">See <see cref="EventAccepted.Learner"/>. Version 0.20.0 ignores it.</param>
+/// <param name="LearnerHash">See <see cref="EventAccepted.Learner"/>.</param>
 internal sealed record AcceptedHeader(
     string EventId, int Bytes, string? TraceParent = null, int? NearlyFullOf = null, long? Number = null, bool? Filtered = null,
     bool? FilterError = null, bool? FilterUndecided = null, LearnerHash? LearnerHash = null);

@@ -1,10 +1,10 @@
 using System.ComponentModel;
 using System.Security.Claims;
 using System.Text.Json;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

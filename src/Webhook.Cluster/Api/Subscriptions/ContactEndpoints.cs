@@ -1,8 +1,8 @@
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api.Subscriptions;

@@ -23,7 +23,6 @@ internal static class SettingsEndpoints
                 "Generates a new secret and returns it once. For 24 hours, requests are also signed with the previous secret.")
             .Produces<SigningSecretCreated>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
-        // A separate route, because 0.20.0 would ignore a parameter and drop the secret that the caller wants to keep.
         routes.MapPost("/{id}/secret/keep-previous", ReplaceSecretAsync)
             .WithName("ReplaceSecret").Requires(Operation.RotateSecret)
             .WithSummary("Rotate the signing secret again, and keep the previous one")

@@ -61,9 +61,9 @@ internal sealed class DatabaseEpoch
     private static async Task AddColumnsAsync(
         DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
-        // compat: 0.7
+        // old data: 0.7
         await TableDefinition.AddColumnAsync(connection, Name, "created_at", CreatedAtType, cancellationToken);
-        // compat: 0.20
+        // old data: 0.20
         foreach (var (column, type) in RestoreMarker.ColumnsFor(engine))
         {
             await TableDefinition.AddColumnAsync(connection, Name, column, type, cancellationToken);

@@ -1,31 +1,26 @@
 using Akka.Actor;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Sweeps;
 
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>Asks all members about each loss that this node has found, until they have finished, and logs the result.</summary>
 internal sealed partial class LossAssessor(
-    DatabaseLosses losses, HeartbeatEvidence evidence, PeerTracker tracker, NodeState self, ActorSystem system,
-    TimeProvider clock, ILogger<LossAssessor> log) : SweepService(Interval, clock)
+    DatabaseLosses losses, RepairRounds rounds, HeartbeatEvidence evidence, PeerTracker tracker, NodeState self,
+    ActorSystem system, TimeProvider clock, ILogger<LossAssessor> log) : SweepService(Interval, clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a repair may take before it is logged as incomplete. The alert waits as long.</summary>
     private static readonly TimeSpan StuckAfter = TimeSpan.FromMinutes(2);
 
-    /// <summary>One of this node's heartbeats since the latest loss; null until there is one.</summary>
-    private ConfirmedHeartbeat? _reference;
+    /// <summary>This node's latest heartbeat at some time after the round began.</summary>
+    private (int Round, ConfirmedHeartbeat? Heartbeat) _reference;
 
     /// <summary>The timestamp since which a repair has been unfinished; null if none is.</summary>
     private long? _openSince;
 
     private bool _hasLoggedStuck;
-
-    public override Task StartAsync(CancellationToken cancellationToken)
-    {
-        losses.Suspected += () => Volatile.Write(ref _reference, null);
-        return base.StartAsync(cancellationToken);
-    }
 
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
@@ -37,14 +32,14 @@ internal sealed partial class LossAssessor(
             return;
         }
 
-        if (Volatile.Read(ref _reference) is { } reference)
+        if (_reference.Round == rounds.Current && _reference.Heartbeat is { } reference)
         {
             var members = await AskMembersAsync(cancellationToken);
             open.ForEach(loss => Update(loss, LossRules.Assess(loss, reference, members)));
         }
         else
         {
-            Volatile.Write(ref _reference, evidence.Latest);
+            _reference = (rounds.Current, evidence.Latest);
         }
 
         _openSince ??= Clock.GetTimestamp();

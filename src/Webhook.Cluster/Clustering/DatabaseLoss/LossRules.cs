@@ -22,8 +22,7 @@ internal static class LossRules
         {
             if (report?.Repair is not { } repair)
             {
-                // An older node replies, but will never prove anything.
-                isFinal &= report is not null;
+                isFinal = false;
                 nodes.Add(HostPort(id.Address));
                 continue;
             }

@@ -1,5 +1,3 @@
-using Webhook.Domain;
-
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
@@ -41,8 +39,3 @@ public enum Missing
     /// <summary>Changes by people, and events too.</summary>
     Changes = 2,
 }
-
-/// <summary>What this node's subscriptions and confirmed changes can still repair. Times are by its own clock.</summary>
-/// <param name="IsRepairing">Whether a check or a repetition is outstanding.</param>
-/// <param name="Unrepairable">The last writes that have left memory unchecked.</param>
-internal sealed record LocalRepair(bool IsRepairing, WriteTimes Unrepairable);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Webhook.Cluster.Repair;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Clustering;
@@ -8,7 +9,7 @@ namespace Webhook.Cluster.Clustering;
 /// own loop, because a heartbeat can wait for a silent server for a long time.
 /// </summary>
 internal sealed partial class HeartbeatWatchdog(
-    Func<Task<IReadOnlyDictionary<string, NodeReport>>> askPeers, Func<bool> isRepairing, ClusterOptions options,
+    Func<Task<IReadOnlyDictionary<string, NodeReport>>> askPeers, RepairRounds rounds, ClusterOptions options,
     Database database, PeerTracker tracker, HeartbeatEvidence evidence, TimeProvider clock, ILogger<HeartbeatWatchdog> log)
     : IHealthCheck
 {
@@ -82,8 +83,8 @@ internal sealed partial class HeartbeatWatchdog(
     {
         var peers = await askPeers();
         var outage = Outage.From(
-            clock.GetElapsedTime(confirmedAt), database.IsRefusingOlderTimeline, isRepairing(), database.WriteGate.WasPassed,
-            evidence.Latest, peers.Values);
+            clock.GetElapsedTime(confirmedAt), database.IsRefusingOlderTimeline, rounds.Status.IsCheckingStates,
+            database.WriteGate.WasPassed, evidence.Latest, peers.Values);
         string[] failing = [self, .. peers.Where(peer => peer.Value.HeartbeatsCommittedFor == 0).Select(peer => peer.Key)];
         var advice = outage.MayHoldOnlyCopy ? KeptForItsMemory : null;
         var areAllFailing = failing.Length > peers.Count;

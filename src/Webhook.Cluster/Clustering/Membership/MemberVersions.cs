@@ -8,15 +8,12 @@ namespace Webhook.Cluster.Clustering;
 public sealed class MemberVersions(IServiceProvider services)
 {
     /// <summary>The oldest version that may share a cluster with this one.</summary>
-    internal static readonly AppVersion Oldest = AppVersion.Create("0.13.0");
+    internal static readonly AppVersion Oldest = AppVersion.Create("0.21.0");
 
     internal static bool IsOutdated(AppVersion version) => version.CompareTo(Oldest) < 0;
 
-    /// <summary>
-    /// Must agree with the other overload, or a node would join a cluster and then down all its members. Reports have no version
-    /// up to 0.20.0, but they list the leaving members from 0.13.0 on.
-    /// </summary>
-    internal static bool IsOutdated(NodeReport report) => report.LeavingMembers is null;
+    /// <summary>Must agree with the other overload, or a node would join a cluster and then down all its members.</summary>
+    internal static bool IsOutdated(NodeReport report) => report.Version is null || IsOutdated(AppVersion.Create(report.Version));
 
     /// <summary>The address of a member whose version is older than <paramref name="version"/>; null if there is none.</summary>
     public Address? FindOlderThan(Version version)

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http.Extensions;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using MudBlazor;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;

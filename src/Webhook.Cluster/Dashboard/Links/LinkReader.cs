@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;
 

@@ -71,27 +71,12 @@ internal static class Alerts
         let place = nodes.Count() == overview.Cluster.Members.Count ? "" : $" on {string.Join(", ", nodes)}"
         select new Alert(nodes.Key, Severity.Warning, $"Catalog of event types{place}: {nodes.Key}");
 
-    private static IEnumerable<Alert> ForLosses(IReadOnlyList<NodeReport> reports)
-    {
-        var losses = LossRules.Combine(reports);
-        // compat: 0.20
-        if (losses.Count == 0 && reports.Min(report => report.RecordsLostSince) is { } since)
-        {
-            yield return new Alert(
-                "lost records", Severity.Error,
-                $"The database's loss since {FormatSecond(since)} is incomplete. "
-                    + LossRules.Explain(new LossResult(since, since) { IsFinal = true }));
-        }
-
-        foreach (var loss in losses)
-        {
-            yield return new Alert(
-                $"lost records {loss.Since:O} {loss.Until:O}",
-                loss.Missing == Missing.Nothing ? Severity.Warning : Severity.Error,
-                $"The database's loss from {FormatSecond(loss.Since)} to {FormatSecond(loss.Until)} is {loss.Result}. "
-                    + LossRules.Explain(loss));
-        }
-    }
+    private static IEnumerable<Alert> ForLosses(IReadOnlyList<NodeReport> reports) =>
+        LossRules.Combine(reports).Select(loss => new Alert(
+            $"lost records {loss.Since:O} {loss.Until:O}",
+            loss.Missing == Missing.Nothing ? Severity.Warning : Severity.Error,
+            $"The database's loss from {FormatSecond(loss.Since)} to {FormatSecond(loss.Until)} is {loss.Result}. "
+                + LossRules.Explain(loss)));
 
     /// <summary>Uses every node's report, because this node may have started after the loss.</summary>
     private static IEnumerable<Alert> ForLostMembers(OverviewData overview) =>

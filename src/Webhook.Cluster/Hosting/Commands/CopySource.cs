@@ -34,7 +34,7 @@ internal sealed class CopySource(string file)
             throw new InvalidDataException($"{file} is not a node's database, or its -wal file is missing.");
         }
 
-        // compat: 0.8
+        // old data: 0.8
         var columns = await QueryAsync("SELECT name FROM pragma_table_info('webhook_subscriptions')", cancellation);
         if (!columns.Contains("facts_sequence"))
         {

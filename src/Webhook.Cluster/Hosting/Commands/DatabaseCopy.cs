@@ -111,7 +111,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         var counts = new Dictionary<string, long>();
         foreach (var table in Copied)
         {
-            // compat: 0.21
+            // old data: 0.21
             // 0.21.0 has no table of replays, and older versions have no table of sign-outs either.
             if ((table == SignOutTable.Definition || table == ReplayTable.Definition)
                 && !await reader.HasTableAsync(table.Name, cancellation))

@@ -8,7 +8,6 @@ using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Security.Encryption;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
@@ -90,6 +89,7 @@ internal static class ActorSetup
             services.GetRequiredService<ReceiptRecorder>(),
             services.GetRequiredService<DeliveryLog>(),
             services.GetRequiredService<StoppedActors>(),
+            services.GetRequiredService<PostBackoffs>(),
             services.GetRequiredService<IRequiredActor<SubscriptionActor>>(),
             services.GetRequiredService<SubscriptionClient>(),
             services.GetRequiredService<JournalPruner>(),

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
-using Webhook.Cluster.Security;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Sweeps;
 using Webhook.Persistence;
@@ -26,10 +26,11 @@ internal static class ClusteringSetup
             .AddSingleton<PeerTracker>()
             .AddSingleton<HeartbeatEvidence>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<HeartbeatWatchdog>(
-                s, () => s.GetRequiredService<ClusterReports>().AskPeersAsync(),
-                () => s.GetRequiredService<StoppedActors>().IsRepairing))
+                s, () => s.GetRequiredService<ClusterReports>().AskPeersAsync()))
             .AddSingleton<JournalHealthCheck>()
             .AddSingleton<JoinStatus>()
+            .AddSingleton<RepairRounds>()
+            .AddSingleton<ConfirmedChanges>()
             .AddSingleton<DatabaseLosses>()
             .AddSingleton<DatabaseEpoch>()
             .AddSingleton<MembershipCalls>()
@@ -45,7 +46,7 @@ internal static class ClusteringSetup
             .AddSingleton<NodeShutdown>()
             .AddSingleton<ISweepGate, MemberSweepGate>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
-                s, () => s.GetRequiredService<SubscriptionListWriter>().Lag, () => GetLocalRepair(s)))
+                s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
             .AddSingleton<ClusterReports>()
             .AddSingleton<ReportCoverage>()
             .AddSingleton(s =>
@@ -65,13 +66,4 @@ internal static class ClusteringSetup
             .AddHostedService(s => s.GetRequiredService<ShardingMonitor>())
             .AddHostedService<LossAssessor>()
             .AddHostedService<GracefulLeaveService>();
-
-    private static LocalRepair GetLocalRepair(IServiceProvider services)
-    {
-        var stopped = services.GetRequiredService<StoppedActors>();
-        var changes = services.GetRequiredService<ConfirmedChanges>().Status;
-        // A state that leaves memory between these two reads is unchecked in the first, and unrepairable in the second.
-        var isRepairing = stopped.IsRepairing || changes.IsRepeating;
-        return new LocalRepair(isRepairing, stopped.Rounds.Unrepairable.Max(new(default, changes.ForgottenUntil ?? default)));
-    }
 }

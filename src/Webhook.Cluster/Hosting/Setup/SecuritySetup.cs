@@ -1,8 +1,8 @@
 using Microsoft.AspNetCore.Authorization;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;
 
@@ -22,7 +22,6 @@ internal static class SecuritySetup
             () => keys.Load(s.GetRequiredService<ILoggerFactory>()), s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(options.Remoting.Tls).AddSingleton<HttpsCertificate>();
         services.AddSingleton(new ApiKeyRing(options.ApiKeys)).AddSingleton<CustomerLinks>().AddSingleton<LinkRevocations>();
-        services.AddSingleton<ConfirmedChanges>();
         services.AddSessions(hasKeys: options.ApiKeys.Length > 0);
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
             .AddHostedService(s => s.GetRequiredService<AuditWriter>());

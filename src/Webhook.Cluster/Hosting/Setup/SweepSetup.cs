@@ -1,7 +1,8 @@
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Checkpoints;
-using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Rejections;
@@ -20,7 +21,7 @@ internal static class SweepSetup
         services.AddSingleton<SweepTable>()
             .AddHostedService<WakeSweep>()
             .AddHostedService<FailoverRepair>()
-            .AddHostedService(RepeatChangesAfterLosses)
+            .AddHostedService(s => s.GetRequiredService<ConfirmedChanges>())
             .AddHostedService<OutboxGauges>()
             .AddHostedService<RejectionResolver>()
             .AddHostedService<RejectionReconciler>();
@@ -38,13 +39,6 @@ internal static class SweepSetup
         {
             services.AddHostedService(s => s.GetRequiredService<MailSweep>());
         }
-    }
-
-    private static ConfirmedChanges RepeatChangesAfterLosses(IServiceProvider services)
-    {
-        var changes = services.GetRequiredService<ConfirmedChanges>();
-        services.GetRequiredService<DatabaseLosses>().Suspected += changes.RepeatAll;
-        return changes;
     }
 
     /// <summary>Avoids <c>AddHostedService</c>, which ignores a second service of the same type.</summary>

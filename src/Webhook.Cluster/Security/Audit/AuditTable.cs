@@ -21,7 +21,7 @@ public sealed class AuditTable(Database database) : IExpiringTable
         Name,
         _ => $"id bigint NOT NULL PRIMARY KEY, key_name {Text} NOT NULL, action {Text} NOT NULL, subscription {Text} NULL, "
             + $"detail {Text} NULL, result {Text} NOT NULL, discarded {DiscardedType}, UNIQUE (subscription, id)",
-        // compat: 0.6
+        // old data: 0.6
         (connection, _, cancellation) =>
             TableDefinition.AddColumnAsync(connection, Name, "discarded", DiscardedType, cancellation));
 

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Threading.Channels;
+using Webhook.Cluster.Repair;
 using Webhook.Messages;
 using Webhook.Persistence;
 

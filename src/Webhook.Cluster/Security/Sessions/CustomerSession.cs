@@ -120,7 +120,7 @@ internal static class CustomerSession
         return new ClaimsIdentity(isUnchecked ? claims.Append(new Claim(UncheckedClaim, "")) : claims, Session.SchemeName);
     }
 
-    // compat: 0.3
+    // old data: 0.3
     /// <summary>Returns 0 if the claim is missing. Sessions created by version 0.3.0 have no revocation count.</summary>
     private static int GetNumber(ClaimsIdentity session, string type) =>
         session.FindFirst(type) is { } claim ? int.Parse(claim.Value, CultureInfo.InvariantCulture) : 0;

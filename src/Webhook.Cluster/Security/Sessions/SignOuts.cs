@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Security.Claims;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Sweeps;
 using Webhook.Persistence;
 

@@ -84,7 +84,7 @@ internal sealed class CurrentRows(JournalReader journal, string id, GenerationSt
 
         return found;
 
-        // compat: 0.4
+        // old data: 0.4
         // An old event gets its sequence number when it is replayed.
         static bool IsSame(ListedEvent row, long number) => row.View.Number == number || row.View.Number == 0;
     }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;

@@ -1,3 +1,4 @@
+using Webhook.Cluster.Actors;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.History;

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using AsyncKeyedLock;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

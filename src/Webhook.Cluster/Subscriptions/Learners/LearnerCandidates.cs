@@ -57,7 +57,7 @@ internal sealed class LearnerCandidates
         }
     }
 
-    // compat: 0.3
+    // old data: 0.3
     /// <summary>Adds the learners of queued and parked events. Version 0.3.0 kept no record for some parked events.</summary>
     public void Collect(EventQueue held, HashSet<LearnerKey> found)
     {

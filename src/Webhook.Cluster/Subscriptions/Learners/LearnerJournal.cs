@@ -173,7 +173,7 @@ internal sealed class LearnerJournal(Database database, JournalReader journal, i
             },
             cancellation);
 
-    // compat: 0.3
+    // old data: 0.3
     /// <summary>Version 0.3.0 kept no record for some parked events. Their payloads are only in snapshots.</summary>
     private async Task<HashSet<string>> SearchSnapshotsAsync(
         LearnerRecords records, IEnumerable<string> ids, CancellationToken cancellation)

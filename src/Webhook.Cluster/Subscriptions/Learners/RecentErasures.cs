@@ -2,11 +2,10 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Cluster;
 using Webhook.Cluster.Actors;
-using Webhook.Cluster.Security;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using AppVersion = Akka.Util.AppVersion;
 
 namespace Webhook.Cluster.Subscriptions.Learners;
 
@@ -23,9 +22,6 @@ internal sealed class RecentErasures(
     /// <summary>An event's key and its place in <see cref="ErasedEvents"/>, without its id.</summary>
     private const int BytesPerEvent = 160;
 
-    // compat: 0.20
-    private static readonly AppVersion MinVersion = AppVersion.Create("0.21.0");
-
     private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(30);
 
@@ -40,8 +36,7 @@ internal sealed class RecentErasures(
         Remember(erasure);
         var cluster = Akka.Cluster.Cluster.Get(system);
         var peers = cluster.State.Members.Where(member =>
-            member.Address != cluster.SelfAddress && member.Status != MemberStatus.Down
-            && member.AppVersion.CompareTo(MinVersion) >= 0);
+            member.Address != cluster.SelfAddress && member.Status != MemberStatus.Down);
         foreach (var peer in peers)
         {
             system.ActorSelection($"{peer.Address}/user/{ActorName}").Tell(erasure, ActorRefs.NoSender);

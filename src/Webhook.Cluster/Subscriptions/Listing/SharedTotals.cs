@@ -91,7 +91,7 @@ public sealed class SharedTotals(
         }
     }
 
-    // compat: 0.9
+    // old data: 0.9
     // Older versions did not store the problems.
     private sealed record StoredTotals(
         IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullAt, DateTimeOffset CountedAt,

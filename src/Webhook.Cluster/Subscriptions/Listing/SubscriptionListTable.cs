@@ -97,14 +97,14 @@ public sealed class SubscriptionListTable(Database database)
         DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
         var time = $"{engine.TimeType} NULL";
-        // compat: 0.3
+        // old data: 0.3
         await TableDefinition.AddColumnAsync(connection, Name, "failing_since", time, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "has_contact", HasContactType, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "last_error", $"{engine.ShortTextType} NULL", cancellationToken);
-        // compat: 0.5
+        // old data: 0.5
         await TableDefinition.AddColumnAsync(connection, Name, "last_delivered_at", time, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "oldest_queued_at", time, cancellationToken);
-        // compat: 0.8
+        // old data: 0.8
         foreach (var (column, type) in FactColumnsFor(engine))
         {
             await TableDefinition.AddColumnAsync(connection, Name, column, $"{type} NULL", cancellationToken);

@@ -96,7 +96,7 @@ internal sealed class RejectionCounts(string subscription, int generation)
             connection, engine, Name, KeyColumns, UpdatedColumns, UpdatedColumns,
             counts.SelectMany(c => new[] { c.ToRow(isTracked: true), c.ToRow(isTracked: false) }), cancellationToken);
 
-    // compat: 0.21
+    // old data: 0.21
     private static Task AddColumnsAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken) =>
         TableDefinition.AddColumnAsync(connection, Name, "event_type", TypeColumn, cancellationToken);
 

@@ -101,7 +101,7 @@ internal sealed class RejectionLedger(Database database, int maxTracked = Reject
         {
             var rows = connection.GetTable<RejectionRecord>().Where(r => r.Subscription == id);
             var tracked = rows.Where(r => r.Status == Unresolved && r.EventId != "");
-            // compat: 0.7
+            // old data: 0.7
             // Version 0.7.0 deletes all but 100 rows, and marks accepted events without changing their status.
             if (counts.Tracked is { } counted && counted.Count - await tracked.CountAsync(cancellationToken) is > 0 and var lost)
             {

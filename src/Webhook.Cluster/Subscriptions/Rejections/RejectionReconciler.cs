@@ -7,7 +7,7 @@ using static Webhook.Cluster.Subscriptions.Rejections.RejectionRecord;
 
 namespace Webhook.Cluster.Subscriptions.Rejections;
 
-// compat: 0.7
+// old data: 0.7
 /// <summary>
 /// Updates <see cref="RejectionCounts"/> with what 0.7.0 did to the stored rejections before an upgrade, during one, or after a
 /// rollback. Its open warnings stay open, and those that its timer had ended stay ended.

@@ -152,7 +152,7 @@ internal sealed class RejectionRecord
         Type = EventType,
     };
 
-    // compat: 0.7
+    // old data: 0.7
     private static async Task AddColumnsAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken)
     {
         foreach (var (name, type) in AddedColumns)

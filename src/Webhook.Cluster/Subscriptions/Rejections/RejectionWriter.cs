@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Threading.Channels;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Persistence;

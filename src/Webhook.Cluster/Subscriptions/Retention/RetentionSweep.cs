@@ -59,7 +59,7 @@ public sealed partial class RetentionSweep(
         var endedBefore = now - policy.Retention;
         var writtenBefore = endedBefore - RetentionRules.LateAfter;
         var hasDeleted = progress.DoneUpTo.Length > 0;
-        // compat: 0.3
+        // old data: 0.3
         // Version 0.3 did not copy the payloads of late deliveries, so retention for its records starts when a newer node first
         // opens the database.
         while (writtenBefore >= progress.OpenedAt && sweeps.MayClaim(progress, Interval, Clock.GetUtcNow()))

@@ -12,7 +12,7 @@ internal sealed class PayloadConverter : JsonConverter
 
     public override object ReadJson(JsonReader reader, Type objectType, object? existingValue, JsonSerializer serializer)
     {
-        // compat: 0.12
+        // old data: 0.12
         // Only the length was stored. An empty payload is rejected when it is sent, while an exception would stop a recovery.
         if (reader.TokenType == JsonToken.StartObject)
         {

@@ -51,7 +51,7 @@ public class EventQueueTests
         Assert.Equal((5, "e1"), (held.FirstPending, held.LastParked?.EventId));
     }
 
-    // compat: 0.4
+    // old data: 0.4
     [Fact]
     public void A_parked_event_from_an_older_version_is_numbered_and_stays_parked()
     {

@@ -58,7 +58,7 @@ public class ForgottenRefusalTests
         Assert.Equal(1, subscription.Durable.Held.Find("bad")!.Refusals);
     }
 
-    // compat: 0.10
+    // old data: 0.10
     [Fact]
     public void An_event_that_an_older_version_parked_after_a_suspension_stays_parked()
     {

@@ -161,7 +161,7 @@ public class SuspensionTests
         Assert.Equal((1, false), (subscription.Durable.Delivered, subscription.Durable.IsSuspended));
     }
 
-    // compat: 0.9
+    // old data: 0.9
     [Theory]
     [InlineData(1)]
     [InlineData(4)]

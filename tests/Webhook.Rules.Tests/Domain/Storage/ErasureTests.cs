@@ -98,7 +98,7 @@ public sealed class ErasureTests
         Assert.Equal(isErased || minutesLater != 0, record.GetKeys().Contains(key));
     }
 
-    // compat: 0.5
+    // old data: 0.5
     [Theory]
     [InlineData("The endpoint answered 302 and redirects to https://example.com/ann@example.com.", ErrorKind.WrongUrl, "HTTP 302 Found.")]
     [InlineData(null, ErrorKind.Other, "HTTP 302 Found.")]

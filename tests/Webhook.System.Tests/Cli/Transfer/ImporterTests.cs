@@ -8,9 +8,9 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cli;
 using Webhook.Cli.Transfer;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security.Encryption;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
+using Webhook.Cluster.Repair;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Clustering;
@@ -30,6 +31,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     private readonly TempFolder _folder = new();
     private readonly FakeTimeProvider _clock = new();
     private readonly FakeTimeProvider _leaseClock = new();
+    private readonly RepairRounds _repair = new();
     private readonly LogLines _lines = [];
     private readonly ILoggerFactory _logging;
     private readonly Database _database;
@@ -86,9 +88,9 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("0.12.0", true)]
-    [InlineData("0.13.0", false)]
-    public async Task A_node_that_joins_is_downed_if_it_is_older_than_0_13(string version, bool isDowned)
+    [InlineData("0.20.0", true)]
+    [InlineData("0.21.0", false)]
+    public async Task A_node_that_joins_is_downed_if_it_is_older_than_the_previous_release(string version, bool isDowned)
     {
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "the node has bootstrapped a cluster");
@@ -195,8 +197,10 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         // The peer can write, but gives no proof that the database has this node's records.
         var peer = new NodeReport(0, [], [], [], [], [], 0, 0, 0, []) { HeartbeatsCommittedFor = 3600 };
         var rounds = 0;
+        _repair.TrackState(isRepairing ? RepairRounds.Lost : _repair.Current);
+        _repair.TrackChange(RepairRounds.Lost);
         var watchdog = new HeartbeatWatchdog(
-            AskPeersAsync, () => isRepairing, new ClusterOptions(), _database, _tracker, new HeartbeatEvidence(), _clock,
+            AskPeersAsync, _repair, new ClusterOptions(), _database, _tracker, new HeartbeatEvidence(), _clock,
             _logging.CreateLogger<HeartbeatWatchdog>());
         using var stopping = new CancellationTokenSource();
         var watching = watchdog.RunAsync(Cluster, stopping.Token);
@@ -219,7 +223,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     [Fact]
     public async Task Bootstrap_replaces_the_epoch_because_the_database_may_have_been_restored()
     {
-        var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
+        var losses = new DatabaseLosses(_repair, new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
         var epochs = new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask);
         var before = await ReadEpochAsync();
 
@@ -284,10 +288,10 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     {
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
         options.Cluster.StableAfter = stableAfter ?? options.Cluster.StableAfter;
-        var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
+        var losses = new DatabaseLosses(_repair, new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
         var evidence = new HeartbeatEvidence();
         var watchdog = new HeartbeatWatchdog(
-            () => Task.FromResult<IReadOnlyDictionary<string, NodeReport>>(new Dictionary<string, NodeReport>()), () => false,
+            () => Task.FromResult<IReadOnlyDictionary<string, NodeReport>>(new Dictionary<string, NodeReport>()), _repair,
             options.Cluster, _database, _tracker, evidence, _clock, _logging.CreateLogger<HeartbeatWatchdog>());
         var epoch = new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask);
         var calls = new MembershipCalls(_database, _clock, _logging.CreateLogger<MembershipCalls>());

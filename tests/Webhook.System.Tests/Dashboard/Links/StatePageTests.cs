@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;

@@ -131,13 +131,13 @@ public sealed class RepairPropertyTests
 
             var decision = Compare(kept);
             _kept[node] = null;
-            if (decision.Repair == Repair.Restore)
+            if (decision.Action == RepairAction.Restore)
             {
                 _kept[node] = kept with { Lineage = Lineage.None.ExistingAt(Now.UtcTicks) };
                 return;
             }
 
-            if (decision.Repair == Repair.Resend)
+            if (decision.Action == RepairAction.Resend)
             {
                 _superseded.Add(kept with { State = RepairRules.WithOnlyLostEvents(kept.State, Now, recovered.State) });
             }
@@ -230,7 +230,7 @@ public sealed class RepairPropertyTests
                 seen.Add("overtaken");
                 Stop();
             }
-            else if (decision.Repair == Repair.Restore)
+            else if (decision.Action == RepairAction.Restore)
             {
                 _running = _running with { Lineage = Lineage.None.ExistingAt(Now.UtcTicks) };
                 Stop();
@@ -269,7 +269,7 @@ public sealed class RepairPropertyTests
                 return false;
             }
 
-            if (Compare(kept, owner.LastRecord).Repair == Repair.None)
+            if (Compare(kept, owner.LastRecord).Action == RepairAction.None)
             {
                 return true;
             }
@@ -295,16 +295,16 @@ public sealed class RepairPropertyTests
             var closest = Stored.Rows.Values.LastOrDefault(row => row.Stored.Record <= sequence);
             var decision = RepairRules.Decide(
                 sequence, copy.Lineage, new StoredJournal(closest?.Stored, Stored.LastRecord, Stored.Snapshots.Keys.LastOrDefault()), otherOwnerAt);
-            seen.Add(decision.Repair.ToString());
-            Steps.Add($"({decision.Repair} {sequence} at {decision.LastRecord})");
+            seen.Add(decision.Action.ToString());
+            Steps.Add($"({decision.Action} {sequence} at {decision.LastRecord})");
             var journal = Stored.Rows.Values.SelectMany(row => row.Ids).ToHashSet();
             var isOwnHistory = journal.IsSubsetOf(copy.Ancestors);
-            switch (decision.Repair)
+            switch (decision.Action)
             {
-                case Repair.None:
+                case RepairAction.None:
                     Assert.True(journal.IsSupersetOf(copy.Ancestors), "The journal lacks the state.");
                     break;
-                case Repair.Restore:
+                case RepairAction.Restore:
                     Assert.True(otherOwnerAt is null && isOwnHistory, "The state hides another writer's records.");
                     var rows = new SubscriptionSnapshot(copy.State, []).RecordsAfter(decision.LastRecord, Now).Select(record =>
                         KeyValuePair.Create(record.Key, new Row(new StoredRecord(record.Key, "restore", Now.UtcTicks), record.Value, copy.Ancestors)));

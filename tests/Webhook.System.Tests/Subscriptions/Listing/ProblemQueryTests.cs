@@ -27,7 +27,7 @@ public sealed class ProblemQueryTests : IDisposable
         var table = new SubscriptionListTable(database);
         var random = Generators.CreateRandom(26);
         await table.UpsertAsync([.. Enumerable.Range(100, 400).Select(i => RandomRow($"s-{i}", random))]);
-        // compat: 0.8 updates a row without its facts.
+        // old data: 0.8 updates a row without its facts.
         await database.WriteAsync(connection => connection.ExecuteAsync("UPDATE webhook_subscriptions SET sequence_number = 2 WHERE id LIKE 's-1%'"));
         await database.WriteAsync(connection =>
             connection.ExecuteAsync("UPDATE webhook_subscriptions SET facts_sequence = NULL WHERE id LIKE '%7'"));

@@ -4,10 +4,19 @@ using Webhook.Domain.Events;
 namespace Webhook.Tests.Actors;
 
 /// <summary>
-/// The journal's readers skip a record that they don't know. So each must name every record type in its code, or ignore it here.
+/// The journal's readers skip a record that they don't know. So each must have a case for every record type, or ignore
+/// it here.
 /// </summary>
 public sealed class RecordReaderTests
 {
+    private const string FailureScan = "Webhook.Cluster/Subscriptions/History/FailureScan.cs";
+
+    /// <summary>A type test, an arm of a switch expression, or a filter by type.</summary>
+    private const string InCase = @"(?m)\b(case|is|is not|or) RECORD\b|^ *RECORD\b[^(=;]*(=>| or | when )|OfType<RECORD>";
+
+    /// <summary>An element in a list of manifests.</summary>
+    private const string InList = @"[\[,]\s*(JournalRecords\.)?RECORD\s*[,\]]";
+
     private static readonly Type[] Creations = [typeof(SubscriptionCreated), typeof(SubscriptionRecreated)];
 
     private static readonly Type[] Changes =
@@ -24,6 +33,9 @@ public sealed class RecordReaderTests
     private static readonly Type[] AllButAttemptsAndAcceptances =
         [.. Creations, .. Changes, .. Replays, .. Removals, .. Housekeeping, Batch, typeof(EventsSummarized)];
 
+    private static readonly Type[] AllButFailures =
+        [.. AllButAttemptsAndAcceptances, typeof(EventAccepted), typeof(EventsDelivered)];
+
     private static readonly Reader[] Readers =
     [
         new(
@@ -31,7 +43,7 @@ public sealed class RecordReaderTests
             [.. Changes, Batch, typeof(ParkedEventReplayed), typeof(EventsNumbered), typeof(EventsSummarized)]),
         new(
             "Webhook.Domain/Status/OutageHistory.cs", "starts, continues or ends an outage",
-            [.. AllButAttemptsAndAcceptances, typeof(EventAccepted)]),
+            [.. AllButAttemptsAndAcceptances, typeof(EventAccepted), typeof(TransformationFailed)]),
         new("Webhook.Cluster/Telemetry/WebhookMeter.cs", "should be counted", AllButAttemptsAndAcceptances),
         new(
             "Webhook.Cluster/Telemetry/DeliveryLog.cs", "should be logged",
@@ -45,6 +57,7 @@ public sealed class RecordReaderTests
         {
             From = "IReadOnlyList<string> Summaries",
             Until = "RecordTable Table",
+            Pattern = InList,
         },
         new(
             "Webhook.Domain/Storage/RetentionRules.cs", "discards payloads",
@@ -52,6 +65,11 @@ public sealed class RecordReaderTests
                 .. Changes, .. Failures, .. Replays, .. Housekeeping, Batch, typeof(SubscriptionRecreated), typeof(EventAccepted),
                 typeof(EventsDelivered), typeof(EventsSummarized),
             ]),
+        new(FailureScan, "has a failed attempt", AllButFailures),
+        new(FailureScan, "has a failed attempt", AllButFailures) { From = "Failures =", Until = "public async", Pattern = InList },
+        new(
+            "Webhook.Cluster/Subscriptions/History/Journal/HistoryRecords.cs", "contains a payload",
+            [.. Creations, .. Changes, .. Failures, .. Removals, .. Housekeeping, Batch, typeof(EventsSummarized)]),
         new(
             "Webhook.Cluster/Subscriptions/History/HistoryEntry.cs", "queues, parks or removes events, which lists must show",
             [.. Creations, .. Changes, .. Housekeeping, Batch]),
@@ -70,7 +88,8 @@ public sealed class RecordReaderTests
         {
             var code = reader.ReadCode();
             Assert.All(records, record => Assert.True(
-                Regex.IsMatch(code, $@"\b{record.Name}\b") != reader.Ignored.Contains(record),
+                Regex.IsMatch(code, reader.Pattern.Replace("RECORD", record.Name, StringComparison.Ordinal))
+                    != reader.Ignored.Contains(record),
                 $"{reader.File} must handle {record.Name} if it {reader.Concern}. Only otherwise, list it as ignored."));
         });
     }
@@ -81,6 +100,8 @@ public sealed class RecordReaderTests
         public string From { get; init; } = "namespace ";
 
         public string? Until { get; init; }
+
+        public string Pattern { get; init; } = InCase;
 
         public string ReadCode()
         {

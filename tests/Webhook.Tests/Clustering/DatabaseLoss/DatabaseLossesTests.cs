@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Telemetry;
 
 namespace Webhook.Tests.Clustering;
@@ -13,7 +14,7 @@ public sealed class DatabaseLossesTests
     public void A_loss_is_an_error_with_its_time_and_the_gauge_shows_the_earliest_loss_for_a_day()
     {
         var (meters, clock, log) = (new Measured().Meters, new FakeTimeProvider(), new FakeLogger<DatabaseLosses>());
-        var losses = new DatabaseLosses(meters, clock, log);
+        var losses = new DatabaseLosses(new RepairRounds(), meters, clock, log);
         using var gauge = new MetricCollector<long>(meters, WebhookMeter.Name, "webhook.database.records_lost_since");
         var since = new DateTimeOffset(2026, 3, 1, 12, 0, 7, TimeSpan.Zero);
         gauge.RecordObservableInstruments();
@@ -33,7 +34,7 @@ public sealed class DatabaseLossesTests
     {
         var noon = new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
         var (meters, clock) = (new Measured().Meters, new FakeTimeProvider(noon));
-        var losses = new DatabaseLosses(meters, clock, new FakeLogger<DatabaseLosses>());
+        var losses = new DatabaseLosses(new RepairRounds(), meters, clock, new FakeLogger<DatabaseLosses>());
         using var gauge = new MetricCollector<int>(meters, WebhookMeter.Name, "webhook.database.loss");
 
         losses.Report(new DatabaseLoss(noon.AddMinutes(-1), noon, IsExact: true));

@@ -40,7 +40,6 @@ public sealed class LossRulesTests
     [InlineData("forgot events", Missing.Events, "", true)]
     [InlineData("forgot a change", Missing.Changes, "peer:1", true)]
     [InlineData("saw a member leave", Missing.Changes, "gone:1", true)]
-    [InlineData("is older", Missing.Changes, "peer:1", true)]
     [InlineData("is repairing", Missing.Changes, "peer:1", false)]
     [InlineData("does not reply", Missing.Changes, "peer:1", false)]
     [InlineData("has restarted", Missing.Changes, "peer:1", false)]
@@ -56,7 +55,6 @@ public sealed class LossRulesTests
             "forgot events" => With(Finished with { ForgottenWrite = Noon }),
             "forgot a change" => With(Finished with { ForgottenChange = Noon }),
             "saw a member leave" => With(Finished with { FormerMembers = gone }),
-            "is older" => With(null),
             "is repairing" => With(Finished with { IsRepairing = true }),
             "has restarted" => With(Finished with { Uid = 2 }),
             "has no heartbeat" => Report with { LastHeartbeat = null },
@@ -94,5 +92,5 @@ public sealed class LossRulesTests
         Assert.InRange(evidence.ToDatabaseTime(Noon), Noon.AddMinutes(59), Noon.AddMinutes(61));
     }
 
-    private static NodeReport With(NodeRepair? repair) => Report with { Repair = repair };
+    private static NodeReport With(NodeRepair repair) => Report with { Repair = repair };
 }

@@ -9,7 +9,7 @@ public sealed class JoinRulesTests
     private static readonly MemberHeartbeat A = new("akka.tcp://webhook@a:4053", "a", SeenAt: 100_000, Recent: true);
     private static readonly MemberHeartbeat B = new("akka.tcp://webhook@b:4053", "b", SeenAt: 100_000, Recent: true);
     private static readonly NodeReport OlderReport = new(0, [], [], [], [], [], 0, 0, 0, []);
-    private static readonly NodeReport Report = OlderReport with { LeavingMembers = [], HeartbeatsCommittedFor = 60 };
+    private static readonly NodeReport Report = OlderReport with { Version = "0.21.0", HeartbeatsCommittedFor = 60 };
 
     [Fact]
     public void Node_joins_once_every_live_member_has_replied()
@@ -61,7 +61,8 @@ public sealed class JoinRulesTests
     [Fact]
     public void Node_does_not_join_a_member_that_is_older_than_0_13()
     {
-        AssertWaits(Observe(OlderReport, Report), JoinObstacle.MembersTooOld, "a");
+        AssertWaits(Observe(OlderReport with { LeavingMembers = [] }, Report), JoinObstacle.MembersTooOld, "a");
+        AssertWaits(Observe(Report, Report with { Version = "0.20.0" }), JoinObstacle.MembersTooOld, "b");
         AssertWaits(Observe(OlderReport, OlderReport) with { Connected = [] }, JoinObstacle.MembersTooOld, "a", "b");
     }
 

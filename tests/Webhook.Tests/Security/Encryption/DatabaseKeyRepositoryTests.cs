@@ -46,7 +46,7 @@ public sealed class DatabaseKeyRepositoryTests
 
         var decision = await records.RepairAsync("customer-1", lost, Lineage.None);
 
-        Assert.Equal(Repair.Restore, decision.Repair);
+        Assert.Equal(RepairAction.Restore, decision.Action);
         Assert.Single(otherNode.ReadAll());
     }
 }

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

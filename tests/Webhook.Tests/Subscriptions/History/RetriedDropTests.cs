@@ -1,5 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain.Commands;
 

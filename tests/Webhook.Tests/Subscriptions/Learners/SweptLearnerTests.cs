@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

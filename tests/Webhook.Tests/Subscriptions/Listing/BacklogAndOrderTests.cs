@@ -42,7 +42,7 @@ public sealed class BacklogAndOrderTests : IDisposable
         var resumed = Row("waits-for-memory", Phase.Idle, 900, oldestMinutes: 50);
         SubscriptionListRow[] rows = [.. Rows, resumed with { FailingSince = Now.AddHours(-1), DueAt = Now.AddMinutes(-6) }];
         await table.UpsertAsync([.. rows, Row("emptied", Phase.Idle, 1, oldestMinutes: 999)]);
-        // compat: 0.5 empties a queue without clearing the new column.
+        // old data: 0.5 empties a queue without clearing the new column.
         await database.WriteAsync(connection => connection.ExecuteAsync("UPDATE webhook_subscriptions SET undelivered = 0 WHERE id = 'emptied'"));
 
         var delivery = new DeliveryOptions();

@@ -1,8 +1,8 @@
 using LinqToDB.Data;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Security.Encryption;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Sweeps;

@@ -1,6 +1,6 @@
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain.Commands;
 

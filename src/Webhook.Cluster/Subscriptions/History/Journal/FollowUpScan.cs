@@ -62,7 +62,7 @@ internal sealed class FollowUpScan(JournalReader journal, string id, GenerationS
 
     private static IEnumerable<RecordRange> Candidates(GenerationStart start)
     {
-        // compat: 0.5
+        // old data: 0.5
         // Older versions do not track follow-ups, so any of their records may be one.
         if (start is not { FollowUpsFrom: { } trackedFrom, Latest: { } latest })
         {

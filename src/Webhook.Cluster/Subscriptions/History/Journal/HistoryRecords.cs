@@ -10,7 +10,7 @@ internal static class HistoryRecords
     public static EventAccepted? FindPayload(IReadOnlyList<SubscriptionEvent> parts, string eventId) =>
         parts.SelectMany(PayloadsIn).FirstOrDefault(e => e.EventId == eventId);
 
-    // compat: 0.3
+    // old data: 0.3
     /// <summary>
     /// Returns the events whose payloads <paramref name="part"/> contains. Replay records from version 0.3.0 lack the
     /// acceptance time, so those events have the default time.

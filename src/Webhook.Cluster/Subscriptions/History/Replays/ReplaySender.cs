@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using Akka.Actor;
 using Akka.Cluster;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;

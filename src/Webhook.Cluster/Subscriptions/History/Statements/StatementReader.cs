@@ -1,3 +1,4 @@
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

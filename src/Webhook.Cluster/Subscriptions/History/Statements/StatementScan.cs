@@ -10,18 +10,18 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <summary>Reads the part of the journal that one delivery statement needs.</summary>
 internal sealed class StatementScan(JournalReader journal, StatementScope scope)
 {
-    // compat: 0.5
+    // old data: 0.5
     /// <summary>
     /// How many summaries to read before the time range. One is not enough, because version 0.5.0 could store summaries out of
     /// order. Sixteen cover 90 days of a quiet subscription.
     /// </summary>
     private const int SummariesBeforeRange = 16;
 
-    // compat: 0.5
+    // old data: 0.5
     /// <summary>Limits <see cref="SummariesBeforeRange"/> for a busy subscription, whose summaries are large.</summary>
     private const int SummarizedEventsBeforeRange = 16_000;
 
-    // compat: 0.5
+    // old data: 0.5
     /// <summary>
     /// How many consecutive records past the time range end the scan. One is not enough, because in version 0.5.0 a summary can
     /// be followed by the record of an older parked event.

@@ -4,15 +4,11 @@ using Webhook.Tests.Domain;
 
 namespace Webhook.Tests.Actors;
 
-/// <summary>The backoff and the state that a stopped actor leaves for its next incarnation.</summary>
-public class StoppedActorsTests
+public sealed class PostBackoffsTests
 {
     private static readonly Backoff TwoSeconds = new(TestSubscription.Epoch, TestSubscription.Epoch.AddSeconds(2));
 
-    private readonly MemoryBudget _memory = new(500);
-    private readonly StoppedActors _stopped;
-
-    public StoppedActorsTests() => _stopped = new StoppedActors(TimeSpan.FromMinutes(5), _memory);
+    private readonly PostBackoffs _backoffs = new(TimeSpan.FromMinutes(5));
 
     [Fact]
     public void No_attempt_starts_until_the_backoff_ends()
@@ -69,7 +65,7 @@ public class StoppedActorsTests
 
         Assert.Equal([2, 4, 8, 16, 32, 64, 128, 256, 300], seconds);
         Assert.Null(WaitOf("b"));
-        _stopped.RemoveBackoff("a");
+        _backoffs.Remove("a");
         Assert.Null(WaitOf("a"));
         Fail(TestSubscription.Epoch);
         Assert.Equal(TwoSeconds, WaitOf("a"));
@@ -80,53 +76,20 @@ public class StoppedActorsTests
     }
 
     [Fact]
-    public void A_state_is_kept_until_it_is_resolved_but_a_backoff_expires()
+    public void A_backoff_expires_and_is_then_removed_by_another_subscriptions_failure()
     {
-        var known = new SubscriptionSnapshot(SubscriptionState.Initial with { LastRecord = 7 }, []);
-        _stopped.AddState("a", known, Lineage.None, TestSubscription.Epoch);
         Fail(TestSubscription.Epoch);
-        _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddMinutes(1));
-        Assert.NotNull(WaitOf("a"));
-        _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddDays(2));
+        Assert.NotNull(_backoffs.Find("a", TestSubscription.Epoch.AddMinutes(1)));
+        Assert.Null(_backoffs.Find("a", TestSubscription.Epoch.AddDays(2)));
+
+        _backoffs.Add("b", TestSubscription.Epoch.AddDays(2));
+
         Assert.Null(WaitOf("a"));
-        Assert.Equal(7, _stopped.FindState("a")?.Snapshot.State.LastRecord);
-        _stopped.Remove(_stopped.FindState("a")!);
-        Assert.Empty(_stopped.States);
     }
 
-    [Fact]
-    public void Kept_states_count_against_the_memory_budget_but_let_one_recovery_at_a_time_start()
-    {
-        var state = Holding("a");
-        _stopped.AddState("a", new SubscriptionSnapshot(state, []), Lineage.None, TestSubscription.Epoch);
-        var used = _memory.Used;
-        _stopped.AddState("a", new SubscriptionSnapshot(state, []), Lineage.None, TestSubscription.Epoch);
-        Assert.Equal((true, used), (_memory.IsUsedUp, _memory.Used));
-        Assert.True(new MemoryBudget.Share(_memory).TryReserve(() => { }));
-        Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => { }));
-        _stopped.Remove(_stopped.FindState("a")!);
-        Assert.Equal(0, _memory.Used);
-    }
+    private void Fail(DateTimeOffset now) => _backoffs.Add("a", now);
 
-    [Fact]
-    public void Events_that_remain_to_be_resent_outlive_the_next_incarnation()
-    {
-        var first = Holding("first");
-        _stopped.AddState("a", new SubscriptionSnapshot(first, []), Lineage.None, TestSubscription.Epoch);
-        _stopped.Supersede(_stopped.FindState("a")!, first);
-        Assert.Null(_stopped.FindState("a"));
-        _stopped.AddState("a", new SubscriptionSnapshot(Holding("second"), []), Lineage.None, TestSubscription.Epoch);
-        Assert.Equal(["first", "second"], _stopped.States.Select(kept => kept.Snapshot.State.Held.Queued.Values.Single().EventId));
-
-        _stopped.Remove(_stopped.States[0]);
-        Assert.Same(_stopped.FindState("a"), Assert.Single(_stopped.States));
-        _stopped.Remove(_stopped.States[0]);
-        Assert.Equal(0, _memory.Used);
-    }
-
-    private void Fail(DateTimeOffset now) => _stopped.AddBackoff("a", now);
-
-    private Backoff? WaitOf(string id) => _stopped.FindBackoff(id);
+    private Backoff? WaitOf(string id) => _backoffs.Find(id, TestSubscription.Epoch);
 
     private static SubscriptionState Holding(string eventId)
     {

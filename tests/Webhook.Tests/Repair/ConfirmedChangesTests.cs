@@ -1,20 +1,46 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
 using Microsoft.Extensions.Time.Testing;
-using Webhook.Cluster.Security;
+using Webhook.Cluster.Repair;
 
-namespace Webhook.Tests.Security;
+namespace Webhook.Tests.Repair;
 
 public sealed class ConfirmedChangesTests : IDisposable
 {
     private readonly FakeTimeProvider _clock = new();
     private readonly Repeater<string> _texts = new();
     private readonly Repeater<Version> _versions = new();
+    private readonly RepairRounds _rounds = new();
+    private readonly FakeLoggerProvider _logs = new();
+    private readonly LoggerFactory _logging;
     private readonly ConfirmedChanges _changes;
 
-    public ConfirmedChangesTests() => _changes = new(_clock, NullLogger<ConfirmedChanges>.Instance) { MaxBytes = 10_000 };
+    public ConfirmedChangesTests()
+    {
+        _logging = new LoggerFactory([_logs]);
+        _changes = new(_rounds, _clock, _logging) { MaxBytes = 10_000 };
+    }
 
-    public void Dispose() => _changes.Dispose();
+    public void Dispose()
+    {
+        _changes.Dispose();
+        _logging.Dispose();
+        _logs.Dispose();
+    }
+
+    [Fact]
+    public async Task The_end_of_a_round_is_logged_once_under_the_released_category()
+    {
+        _changes.Add(_texts, "change");
+        _rounds.Begin();
+
+        await FinishAsync();
+        await _changes.RunOnceAsync(default);
+        await _changes.RunOnceAsync(default);
+
+        Assert.Equal("Webhook.Cluster.Security.ConfirmedChanges", Assert.Single(_logs.Collector.GetSnapshot()).Category);
+    }
 
     [Fact]
     public async Task Changes_of_the_last_hour_are_repeated_and_older_ones_are_reported_as_forgotten()
@@ -25,10 +51,10 @@ public sealed class ConfirmedChangesTests : IDisposable
         _changes.Add(_texts, "recent");
         await AdvanceAsync(minutes: 59);
 
-        _changes.RepeatAll();
-        Assert.True(_changes.Status.IsRepeating);
+        _rounds.Begin();
+        Assert.True(_rounds.Status.IsRepairing);
 
-        Assert.Equal(oldAt, (await FinishAsync()).ForgottenUntil);
+        Assert.Equal(oldAt, await FinishAsync());
         Assert.Equal(["recent"], _texts.Repeated);
         Assert.Equal(["old"], _texts.Forgotten);
     }
@@ -38,7 +64,7 @@ public sealed class ConfirmedChangesTests : IDisposable
     {
         _changes.Add(_texts, "change");
         await AdvanceAsync(minutes: 59);
-        _changes.RepeatAll();
+        _rounds.Begin();
         await FinishAsync();
 
         await AdvanceAsync(minutes: 59);
@@ -46,7 +72,7 @@ public sealed class ConfirmedChangesTests : IDisposable
         await AdvanceAsync(minutes: 1);
 
         Assert.Equal(["change"], _texts.Forgotten);
-        Assert.Null(_changes.Status.ForgottenUntil);
+        Assert.Equal(default, _rounds.Status.Unrepairable);
     }
 
     [Fact]
@@ -55,14 +81,14 @@ public sealed class ConfirmedChangesTests : IDisposable
         _texts.Result = Task.FromException(new TimeoutException());
         _changes.Add(_texts, "stuck");
         _changes.Add(_versions, new Version(1, 0));
-        _changes.RepeatAll();
+        _rounds.Begin();
 
         await AdvanceAsync(minutes: 120);
         await RunUntilAsync(() => _texts.Repeated.Count > 1 && !_versions.Repeated.IsEmpty);
-        Assert.True(_changes.Status.IsRepeating);
+        Assert.True(_rounds.Status.IsRepairing);
 
         _texts.Result = Task.CompletedTask;
-        Assert.Null((await FinishAsync()).ForgottenUntil);
+        Assert.Equal(default, await FinishAsync());
     }
 
     [Fact]
@@ -70,12 +96,14 @@ public sealed class ConfirmedChangesTests : IDisposable
     {
         var write = new TaskCompletionSource();
         _texts.Result = write.Task;
-        var round = _changes.Round;
-        _changes.RepeatAll();
-        _changes.Add(_texts, "overlapping", writtenIn: round);
+        await _changes.WriteAsync(_texts, () =>
+        {
+            _rounds.Begin();
+            return Task.FromResult<string?>("overlapping");
+        });
         await RunUntilAsync(() => _texts.Repeated.Count == 1);
 
-        _changes.RepeatAll();
+        _rounds.Begin();
         write.SetResult();
 
         await FinishAsync();
@@ -92,9 +120,9 @@ public sealed class ConfirmedChangesTests : IDisposable
             _changes.Add(_versions, new Version(i, 0));
         }
 
-        _changes.RepeatAll();
+        _rounds.Begin();
 
-        Assert.Equal(_clock.GetUtcNow(), (await FinishAsync()).ForgottenUntil);
+        Assert.Equal(_clock.GetUtcNow(), await FinishAsync());
         Assert.Equal(["erasure"], _texts.Repeated);
         Assert.InRange(_versions.Repeated.Count, 1, 100);
         Assert.Contains(new Version(999, 0), _versions.Repeated);
@@ -106,10 +134,10 @@ public sealed class ConfirmedChangesTests : IDisposable
         return _changes.RunOnceAsync(default);
     }
 
-    private async Task<RepeatStatus> FinishAsync()
+    private async Task<DateTimeOffset> FinishAsync()
     {
-        await RunUntilAsync(() => !_changes.Status.IsRepeating);
-        return _changes.Status;
+        await RunUntilAsync(() => !_rounds.Status.IsRepairing);
+        return _rounds.Status.Unrepairable.LastChange;
     }
 
     private Task RunUntilAsync(Func<bool> condition) => Eventually.TrueAsync(

@@ -76,14 +76,14 @@ public sealed partial class LostRecords(Database database, KeyRing keys, TimePro
             _slots.Release();
         }
 
-        bool MustWrite(RepairDecision decision) => decision.Repair == Repair.Restore && decision.LastRecord < sequence;
+        bool MustWrite(RepairDecision decision) => decision.Action == RepairAction.Restore && decision.LastRecord < sequence;
 
         RepairDecision Decide(StoredJournal stored)
         {
             var isOwnRestore = stored.Closest is { Writer: nameof(LostRecords), Created: var created }
                 && _restoredAt.GetValueOrDefault(id, []).Contains(created);
             var decision = RepairRules.Decide(sequence, lineage, stored with { IsOwnRestore = isOwnRestore }, otherOwnerAt);
-            if (decision.Repair == Repair.None && otherOwnerAt is null)
+            if (decision.Action == RepairAction.None && otherOwnerAt is null)
             {
                 _restoredAt.TryRemove(id, out _);
             }

@@ -1,4 +1,5 @@
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Repair;
 using Webhook.Domain;
 using Webhook.Tests.Domain;
 
@@ -14,7 +15,7 @@ public sealed class ChangedStatesTests
     private readonly RepairRounds _rounds = new();
     private readonly ChangedStates _states;
 
-    public ChangedStatesTests() => _states = new ChangedStates(_memory, _rounds);
+    public ChangedStatesTests() => _states = new ChangedStates(_memory);
 
     [Fact]
     public void A_state_is_kept_for_an_hour_after_its_change_and_then_counts_as_unrepairable()
@@ -26,9 +27,9 @@ public sealed class ChangedStatesTests
         _states.Trim(Noon.AddMinutes(60));
 
         Assert.Equal((null, 0), (_states.Find("a"), _memory.WindowsUsed));
-        Assert.Equal(default, _rounds.Unrepairable);
+        Assert.Equal(default, _rounds.Status.Unrepairable);
         _rounds.Begin();
-        Assert.Equal(Noon, _rounds.Unrepairable.LastChange);
+        Assert.Equal(Noon, _rounds.Status.Unrepairable.LastChange);
     }
 
     [Fact]
@@ -53,7 +54,7 @@ public sealed class ChangedStatesTests
         Assert.NotNull(_states.Find("established"));
         Assert.NotNull(_states.Find("imported-1000"));
         _rounds.Begin();
-        Assert.InRange(_rounds.Unrepairable.LastChange, Noon.AddSeconds(900), Noon.AddSeconds(999));
+        Assert.InRange(_rounds.Status.Unrepairable.LastChange, Noon.AddSeconds(900), Noon.AddSeconds(999));
     }
 
     [Fact]
@@ -73,7 +74,7 @@ public sealed class ChangedStatesTests
         _states.Trim(Noon);
 
         Assert.Null(_states.Find("a"));
-        Assert.Equal(Noon, _rounds.Unrepairable.LastChange);
+        Assert.Equal(Noon, _rounds.Status.Unrepairable.LastChange);
     }
 
     private void Add(string id, DateTimeOffset changedAt, bool hasEvents = false)
@@ -82,6 +83,7 @@ public sealed class ChangedStatesTests
         _states.Add(new KeptState(id, new SubscriptionSnapshot(state, []), Lineage.None, changedAt)
         {
             WasVerified = true,
+            Copy = _rounds.TrackState(_rounds.Current),
             Written = new WriteTimes(changedAt, changedAt),
         });
     }

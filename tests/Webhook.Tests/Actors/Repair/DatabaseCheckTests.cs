@@ -39,7 +39,7 @@ public sealed class DatabaseCheckTests : ActorSpec
     public void An_actor_recovers_again_if_the_journal_has_grown_during_its_repair()
     {
         Stop(StartSubscription());
-        Surroundings.OnRepair = known => Task.FromResult(new RepairDecision(Repair.None, known.State.LastRecord + 1));
+        Surroundings.OnRepair = known => Task.FromResult(new RepairDecision(RepairAction.None, known.State.LastRecord + 1));
 
         var actor = StartActor();
 
@@ -57,7 +57,7 @@ public sealed class DatabaseCheckTests : ActorSpec
         actor.Tell(HandOff.Instance);
         actor.Tell(ReceiveTimeout.Instance);
         AwaitMailbox(actor);
-        check.SetResult(new RepairDecision(Repair.None, LastRecord: 1));
+        check.SetResult(new RepairDecision(RepairAction.None, LastRecord: 1));
 
         ExpectTerminated(actor);
     }
@@ -67,13 +67,13 @@ public sealed class DatabaseCheckTests : ActorSpec
     {
         var actor = StartSubscription();
         Surroundings.OnRepair = _ => new TaskCompletionSource<RepairDecision>().Task;
-        Services.Stopped.Rounds.Begin();
+        Rounds.Begin();
         actor.Tell(DatabaseLostRecords.Instance);
 
-        actor.Tell(new DatabaseChecked(Instance: 0, SubscriptionState.Initial, new RepairDecision(Repair.None, 1), null));
+        actor.Tell(new DatabaseChecked(Instance: 0, SubscriptionState.Initial, new RepairDecision(RepairAction.None, 1), null));
         AwaitMailbox(actor);
 
-        Assert.True(Services.Stopped.IsRepairing);
+        Assert.True(Rounds.Status.IsRepairing);
     }
 
     [Fact]
@@ -85,14 +85,14 @@ public sealed class DatabaseCheckTests : ActorSpec
         AwaitIdle(actor);
         var check = new TaskCompletionSource<RepairDecision>();
         Surroundings.OnRepair = _ => check.Task;
-        Services.Stopped.Rounds.Begin();
+        Rounds.Begin();
         actor.Tell(DatabaseLostRecords.Instance);
 
         actor.Tell(Event(1), TestActor);
         Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
 
-        check.SetResult(new RepairDecision(Repair.None, LastRecord: 3));
-        AwaitAssert(() => Assert.False(Services.Stopped.IsRepairing));
+        check.SetResult(new RepairDecision(RepairAction.None, LastRecord: 3));
+        AwaitAssert(() => Assert.False(Rounds.Status.IsRepairing));
         actor.Tell(Event(1), TestActor);
         ExpectMsg<Duplicate>();
     }
@@ -102,14 +102,14 @@ public sealed class DatabaseCheckTests : ActorSpec
     {
         var actor = StartSubscription();
         ExpectSleep();
-        Services.Stopped.Rounds.Begin();
+        Rounds.Begin();
         actor.Tell(DatabaseLostRecords.Instance);
         actor.Tell(new Rerouted(new GetSubscription(Id)), TestActor);
         ExpectMsg<SubscriptionView>();
 
         Time.Advance(TimeSpan.FromSeconds(5));
 
-        AwaitAssert(() => Assert.False(Services.Stopped.IsRepairing));
+        AwaitAssert(() => Assert.False(Rounds.Status.IsRepairing));
     }
 
     [Fact]
@@ -129,9 +129,9 @@ public sealed class DatabaseCheckTests : ActorSpec
     {
         var actor = StartSubscription();
         Accept(actor, 1);
-        Services.Stopped.Rounds.Begin();
+        Rounds.Begin();
         actor.Tell(DatabaseLostRecords.Instance);
-        AwaitAssert(() => Assert.False(Services.Stopped.IsRepairing));
+        AwaitAssert(() => Assert.False(Rounds.Status.IsRepairing));
 
         Stop(actor);
 

@@ -12,7 +12,7 @@ namespace Webhook.Tests.Actors;
 /// <summary>A shard that restarts stops its actors without any message to them.</summary>
 public sealed class UnplannedStopTests : ActorSpec
 {
-    private static readonly RepairDecision Restored = new(Repair.Restore, LastRecord: 0);
+    private static readonly RepairDecision Restored = new(RepairAction.Restore, LastRecord: 0);
 
     [Fact]
     public void An_actor_that_is_stopped_leaves_its_state_even_if_it_had_only_recovered_it()
@@ -38,12 +38,12 @@ public sealed class UnplannedStopTests : ActorSpec
         Surroundings.OnRepair = _ => ++checks == 1 ? check.Task : Task.FromException<RepairDecision>(new TimeoutException());
         SuspectLoss(actor);
         SuspectLoss(actor);
-        check.SetResult(new RepairDecision(Repair.None, LastRecord: 1));
+        check.SetResult(new RepairDecision(RepairAction.None, LastRecord: 1));
         AdvanceUntil(() => checks > 2);
-        Assert.True(Services.Stopped.IsRepairing);
+        Assert.True(Rounds.Status.IsRepairing);
 
         Surroundings.OnRepair = _ => check.Task;
-        AdvanceUntil(() => !Services.Stopped.IsRepairing);
+        AdvanceUntil(() => !Rounds.Status.IsRepairing);
 
         void AdvanceUntil(Func<bool> condition) => AwaitAssert(() =>
         {
@@ -57,23 +57,23 @@ public sealed class UnplannedStopTests : ActorSpec
     [InlineData(false)]
     public void Stopped_state_needs_a_repair_only_if_a_loss_was_suspected_since_its_last_check(bool stopsFirst)
     {
-        Services.Stopped.Rounds.Begin();
+        Rounds.Begin();
         var actor = StartSubscription();
         if (stopsFirst)
         {
             Stop(actor);
         }
 
-        Assert.False(Services.Stopped.IsRepairing);
-        Services.Stopped.Rounds.Begin();
+        Assert.False(Rounds.Status.IsRepairing);
+        Rounds.Begin();
         if (!stopsFirst)
         {
             Stop(actor);
         }
 
-        Assert.True(Services.Stopped.IsRepairing);
+        Assert.True(Rounds.Status.IsRepairing);
         View(StartActor());
-        Assert.False(Services.Stopped.IsRepairing);
+        Assert.False(Rounds.Status.IsRepairing);
     }
 
     [Fact]
@@ -106,8 +106,8 @@ public sealed class UnplannedStopTests : ActorSpec
         AwaitPassivation(actor);
 
         Assert.Null(Services.Stopped.FindState(Id));
-        Services.Stopped.Rounds.Begin();
-        Assert.Equal(new WriteTimes(writtenAt, changedAt), Services.Stopped.Rounds.Unrepairable);
+        Rounds.Begin();
+        Assert.Equal(new WriteTimes(writtenAt, changedAt), Rounds.Status.Unrepairable);
     }
 
     [Fact]
@@ -117,15 +117,15 @@ public sealed class UnplannedStopTests : ActorSpec
         var actor = StartActor();
         View(actor);
         AwaitPassivation(actor);
-        Assert.False(Services.Stopped.IsRepairing);
-        Services.Stopped.Rounds.Begin();
-        Assert.True(Services.Stopped.IsRepairing);
+        Assert.False(Rounds.Status.IsRepairing);
+        Rounds.Begin();
+        Assert.True(Rounds.Status.IsRepairing);
         Surroundings.OnRepair = _ => Task.FromResult(Restored);
 
         ExpectTerminated(StartActor());
 
-        Assert.False(Services.Stopped.IsRepairing);
-        Assert.Equal(default, Services.Stopped.Rounds.Unrepairable);
+        Assert.False(Rounds.Status.IsRepairing);
+        Assert.Equal(default, Rounds.Status.Unrepairable);
         Assert.Equal(Time.Now, Assert.Single(Services.Stopped.States).Written.LastChange);
     }
 
@@ -147,18 +147,23 @@ public sealed class UnplannedStopTests : ActorSpec
         var snapshot = kept.Snapshot with { State = kept.Snapshot.State with { Held = EventQueue.None.Enqueue(lacking) } };
         if (isPassivated)
         {
-            Services.Stopped.Changed.Add(new(Id, snapshot, kept.Lineage, Time.Now) { WasVerified = true, Written = kept.Written });
+            Services.Stopped.Changed.Add(new(Id, snapshot, kept.Lineage, Time.Now)
+            {
+                WasVerified = true,
+                Written = kept.Written,
+                Copy = Rounds.TrackState(0),
+            });
         }
         else
         {
             Services.Stopped.AddState(Id, snapshot, kept.Lineage, Time.Now, written: kept.Written);
         }
 
-        Surroundings.OnRepair = known => Task.FromResult(new RepairDecision(Repair.Resend, known.State.LastRecord));
+        Surroundings.OnRepair = known => Task.FromResult(new RepairDecision(RepairAction.Resend, known.State.LastRecord));
 
         View(StartActor());
 
-        Assert.Equal(changedAt, Services.Stopped.Rounds.Unrepairable.LastChange);
+        Assert.Equal(changedAt, Rounds.Status.Unrepairable.LastChange);
         Assert.Equal(statesToResend, Services.Stopped.States.Count);
     }
 
@@ -276,7 +281,7 @@ public sealed class UnplannedStopTests : ActorSpec
         actor.Tell(Event(2), TestActor);
         ExpectMsg<Rejected>();
         Posts.HasPermits = false;
-        repair.SetResult(new RepairDecision(Repair.None, LastRecord: 1));
+        repair.SetResult(new RepairDecision(RepairAction.None, LastRecord: 1));
         ExpectMsg<Accepted>();
         ExpectTerminated(actor);
         Assert.Equal(1, Services.Admission.CurrentCount);
@@ -284,12 +289,13 @@ public sealed class UnplannedStopTests : ActorSpec
     }
 
     [Theory]
-    [InlineData(Repair.None, 2)]
-    [InlineData(Repair.Resend, 1)]
-    public void An_idle_actor_whose_journal_another_writer_has_continued_is_restarted_instead_of_passivated(Repair repair, long lastRecord)
+    [InlineData(RepairAction.None, 2)]
+    [InlineData(RepairAction.Resend, 1)]
+    public void An_idle_actor_whose_journal_another_writer_has_continued_is_restarted_instead_of_passivated(
+        RepairAction action, long lastRecord)
     {
         var actor = StartSubscription();
-        Surroundings.OnRepair = _ => Task.FromResult(new RepairDecision(repair, lastRecord));
+        Surroundings.OnRepair = _ => Task.FromResult(new RepairDecision(action, lastRecord));
         ExpectSleep();
         Region.ExpectMsg<GetSubscription>();
         ExpectTerminated(actor);
@@ -304,7 +310,7 @@ public sealed class UnplannedStopTests : ActorSpec
 
     private void SuspectLoss(IActorRef actor)
     {
-        Services.Stopped.Rounds.Begin();
+        Rounds.Begin();
         actor.Tell(DatabaseLostRecords.Instance);
         View(actor);
     }

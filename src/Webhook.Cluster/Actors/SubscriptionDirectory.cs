@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using LinqToDB;
-using Webhook.Cluster.Actors;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 
-namespace Webhook.Cluster.Subscriptions;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// Checks whether a subscription was ever created, so that events for unknown ids start no actor. Sharding remembers each actor

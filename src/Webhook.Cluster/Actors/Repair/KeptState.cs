@@ -1,3 +1,4 @@
+using Webhook.Cluster.Repair;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Actors;
@@ -21,6 +22,5 @@ public sealed class KeptState(string subscriptionId, SubscriptionSnapshot snapsh
     /// </summary>
     public bool WasVerified { get; init; }
 
-    /// <summary>The last of the <see cref="RepairRounds"/> in which the database had this state.</summary>
-    public int CheckedRound { get; set; }
+    public required RepairRounds.MemoryCopy Copy { get; init; }
 }

@@ -3,12 +3,13 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Repair;
 using Webhook.Domain;
 using Webhook.Messages;
 using Webhook.Persistence;
 using Webhook.Tests.Domain;
 
-namespace Webhook.Tests.Subscriptions;
+namespace Webhook.Tests.Actors;
 
 [Trait("Category", "Gate")]
 public sealed class FailoverRepairTests
@@ -32,8 +33,8 @@ public sealed class FailoverRepairTests
         await Eventually.TrueAsync(
             async () => await ReadAsync($"SELECT count(*) FROM journal WHERE persistence_id = 'subscription-{Id}'") > 0,
             "the records are back");
-        var stopped = node.Services.GetRequiredService<StoppedActors>();
-        await Eventually.TrueAsync(() => stopped is { Rounds.Current: 1, IsRepairing: false }, "the repair has ended");
+        var rounds = node.Services.GetRequiredService<RepairRounds>();
+        await Eventually.TrueAsync(() => rounds is { Current: 1, Status.IsCheckingStates: false }, "the repair has ended");
 
         Task<long> ReadAsync(string query) => database.ReadAsync(connection => connection.ExecuteAsync<long>(query));
     }

@@ -23,12 +23,12 @@ public sealed class InterruptedRestoreTests
         var state = TestSubscription.Active().Machine.Snapshot;
         var lineage = Lineage.None.WithRecord(1, "stopped-incarnation");
 
-        Assert.Equal(new RepairDecision(Repair.Restore, 0), await node.RepairAsync("a", state, lineage));
+        Assert.Equal(new RepairDecision(RepairAction.Restore, 0), await node.RepairAsync("a", state, lineage));
 
-        Assert.Equal(new RepairDecision(Repair.Restore, 1), await node.RepairAsync("a", state, lineage));
-        Assert.Equal(Repair.Resend, (await otherNode.RepairAsync("a", state, lineage)).Repair);
+        Assert.Equal(new RepairDecision(RepairAction.Restore, 1), await node.RepairAsync("a", state, lineage));
+        Assert.Equal(RepairAction.Resend, (await otherNode.RepairAsync("a", state, lineage)).Action);
         var recovered = Lineage.None.ExistingAt(DateTime.UtcNow.Ticks);
-        Assert.Equal(Repair.None, (await node.RepairAsync("a", state, recovered)).Repair);
+        Assert.Equal(RepairAction.None, (await node.RepairAsync("a", state, recovered)).Action);
         Assert.Contains("restored", Assert.Single(log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
     }
 }

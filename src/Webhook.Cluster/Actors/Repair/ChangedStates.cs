@@ -1,4 +1,5 @@
 using Webhook.Cluster.Actors.Serialization;
+using Webhook.Cluster.Repair;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 
@@ -12,14 +13,12 @@ namespace Webhook.Cluster.Actors;
 /// The states count against the budget for deduplication windows, so other idle subscriptions leave memory first. They get only a
 /// quarter of that budget, so that a large import does not displace those subscriptions.
 /// </remarks>
-internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
+internal sealed class ChangedStates(MemoryBudget budget)
 {
     private const int BytesPerFormerPayload = 64;
 
     /// <summary>The estimated size of a state's objects, and of each of its recent attempts.</summary>
     private const int OverheadBytes = 1_024;
-
-    private static readonly TimeSpan KeptFor = TimeSpan.FromHours(1);
 
     /// <summary>New subscriptions go first, as an import creates them by the thousand. Then the oldest changes go.</summary>
     private static readonly Comparer<KeptState> EvictionOrder = Comparer<KeptState>.Create(static (a, b) =>
@@ -32,7 +31,7 @@ internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
     private long _bytes;
 
     /// <summary>The states that a suspected loss may affect.</summary>
-    public IReadOnlyList<KeptState> Unchecked => Select(state => state.CheckedRound < rounds.Current);
+    public IReadOnlyList<KeptState> Unchecked => Select(state => !state.Copy.IsChecked);
 
     private long MaxBytes => budget.WindowBudget / 4;
 
@@ -46,7 +45,7 @@ internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
         // One large backlog must not displace thousands of small states.
         if (bytes > MaxBytes / 8)
         {
-            rounds.Forget(state.Written, state.CheckedRound);
+            state.Copy.Forget(state.Written);
             return;
         }
 
@@ -89,12 +88,13 @@ internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
     {
         lock (_lock)
         {
-            Select(state => HasExpired(state, now) && state.CheckedRound == rounds.Current).ForEach(Forget);
+            Select(state => HasExpired(state, now) && state.Copy.IsChecked).ForEach(Forget);
             MakeRoom();
         }
     }
 
-    private static bool HasExpired(KeptState state, DateTimeOffset now) => now - state.Written.LastChange >= KeptFor;
+    private static bool HasExpired(KeptState state, DateTimeOffset now) =>
+        now - state.Written.LastChange >= RepairRounds.ChangeLifetime;
 
     private static (bool HadEvents, DateTimeOffset ChangedAt) Rank(KeptState state) =>
         (state.Snapshot.State.LastNumber > 0, state.Written.LastChange);
@@ -131,7 +131,7 @@ internal sealed class ChangedStates(MemoryBudget budget, RepairRounds rounds)
 
     private void Forget(KeptState state)
     {
-        rounds.Forget(state.Written, state.CheckedRound);
+        state.Copy.Forget(state.Written);
         Remove(state);
     }
 

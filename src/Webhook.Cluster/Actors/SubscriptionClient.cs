@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
@@ -8,7 +7,7 @@ using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
 
-namespace Webhook.Cluster.Subscriptions;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// Sends events, commands and queries to subscriptions anywhere in the cluster. Messages for unknown subscriptions are rejected

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Event;
 using Akka.Persistence;
+using Webhook.Cluster.Repair;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
@@ -31,8 +32,8 @@ public sealed partial class SubscriptionActor
     /// <summary>The round in which the latest database check started; null before the first check.</summary>
     private int? _checkRound;
 
-    /// <summary>A copy of this actor's entry in <see cref="Rounds"/>, which each event would otherwise have to look up.</summary>
-    private int _passedRound;
+    /// <summary>This incarnation's entry in <see cref="Rounds"/>; null until it has a state.</summary>
+    private RepairRounds.MemoryCopy? _copy;
 
     protected override bool HasStateToRepair => _services.Stopped.FindState(_id) is { } kept && MayBeLost(kept);
 
@@ -43,17 +44,17 @@ public sealed partial class SubscriptionActor
     /// incarnation, because an outbox does not resend a duplicate again.
     /// </summary>
     private bool MustAwaitRestore(AcceptEvent accept) =>
-        _passedRound != Rounds.Current
+        _copy is { IsChecked: false }
         && _machine.Ahead.Held.Find(accept.EventId) is null
         && _machine.Ahead.Deduplication.Find(accept.EventId) is not null;
 
     private void PassRound(int round)
     {
-        _passedRound = round;
-        Rounds.SetChecked(this, round);
+        _copy ??= Rounds.TrackState(round);
+        _copy.SetChecked(round);
     }
 
-    private bool MayBeLost(KeptState kept) => !kept.WasVerified || kept.CheckedRound < Rounds.Current;
+    private static bool MayBeLost(KeptState kept) => !kept.WasVerified || !kept.Copy.IsChecked;
 
     /// <summary>
     /// Stops the actor. Later decisions assumed that the rejected record would be stored, so the state must be recovered.
@@ -88,7 +89,7 @@ public sealed partial class SubscriptionActor
             case ReplayedMessage { Persistent: var replayed }:
                 _lineage = _lineage.WithRecord(replayed.SequenceNr, replayed.WriterGuid);
                 // A change whose reply was lost is confirmed by its retry, which writes only a barrier.
-                if (replayed.Payload is SubscriptionEvent record && WriteTimes.IsChange(record))
+                if (replayed.Payload is SubscriptionEvent { IsUserChange: true } record)
                 {
                     _written = _written.With(record, record.At);
                 }
@@ -122,26 +123,26 @@ public sealed partial class SubscriptionActor
         Transition(LifecycleTrigger.Stop);
         if (wasRunning && _machine.HasUnrecordedAttempts)
         {
-            _services.Stopped.AddBackoff(_id, Now);
+            _services.Backoffs.Add(_id, Now);
         }
 
         _machine.Stopped();
         DropSecretCache();
         if (wasRunning && _machine.NeedsDatabaseCheck)
         {
-            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, _passedRound, _written);
+            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, _copy!.CheckedRound, _written);
         }
         else if (wasRunning)
         {
             _services.Stopped.Changed.Add(new KeptState(_id, _machine.Snapshot, _lineage, Now)
             {
                 WasVerified = true,
-                CheckedRound = _passedRound,
+                Copy = Rounds.TrackState(_copy!.CheckedRound),
                 Written = _written,
             });
         }
 
-        Rounds.Remove(this);
+        _copy?.Release();
         ReleaseBuffered(RejectTemporarily);
     }
 
@@ -150,7 +151,7 @@ public sealed partial class SubscriptionActor
     {
         if (_machine.Durable.LastRecord == _recoveredRecord + 1)
         {
-            _services.Stopped.RemoveBackoff(_id);
+            _services.Backoffs.Remove(_id);
         }
     }
 
@@ -192,7 +193,7 @@ public sealed partial class SubscriptionActor
                 _id, _machine.MissingRecords);
         }
 
-        var backoff = _services.Stopped.FindBackoff(_id);
+        var backoff = _services.Backoffs.Find(_id, Now);
         if (backoff is not null)
         {
             Log.Info(
@@ -242,10 +243,10 @@ public sealed partial class SubscriptionActor
         // FailoverRepair may have finished with the state in the meantime.
         if (_services.Stopped.FindState(_id) is { } kept)
         {
-            Resolve(kept, decision.Repair);
+            Resolve(kept, decision.Action);
         }
 
-        if (decision.Repair == Repair.Restore)
+        if (decision.Action == RepairAction.Restore)
         {
             ReportRestored();
             RestartThroughShard();
@@ -265,21 +266,21 @@ public sealed partial class SubscriptionActor
         Stash.UnstashAll();
     }
 
-    private void Resolve(KeptState kept, Repair repair)
+    private void Resolve(KeptState kept, RepairAction action)
     {
-        switch (repair)
+        switch (action)
         {
-            case Repair.None:
+            case RepairAction.None:
                 _written = _written.Max(kept.Written);
                 _machine.TakeOver(kept.Snapshot);
                 _services.Stopped.Remove(kept);
                 break;
-            case Repair.Restore:
+            case RepairAction.Restore:
                 // Keep the state until the next incarnation has recovered it.
                 _services.Stopped.AddState(
                     _id, kept.Snapshot, RestoredLineage(), kept.StoppedAt, _checkRound!.Value, kept.Written.RestoredAt(Now));
                 break;
-            case Repair.Resend when kept.WasVerified:
+            case RepairAction.Resend when kept.WasVerified:
                 // Without a loss, the subscription has run on another node, which has deleted the state's last record.
                 if (MayBeLost(kept))
                 {
@@ -288,7 +289,7 @@ public sealed partial class SubscriptionActor
 
                 _services.Stopped.Forget(kept, RepairRounds.Lost);
                 break;
-            case Repair.Resend:
+            case RepairAction.Resend:
                 var remaining = RepairRules.WithOnlyLostEvents(kept.Snapshot.State, kept.StoppedAt, _machine.Durable);
                 _services.Stopped.Supersede(kept, remaining);
                 Log.Warning(
@@ -394,7 +395,7 @@ public sealed partial class SubscriptionActor
             _machine.DatabaseVerified(state);
         }
 
-        if (decision.Repair == Repair.Restore)
+        if (decision.Action == RepairAction.Restore)
         {
             ReportRestored();
             Transition(LifecycleTrigger.Passivate);

@@ -1,7 +1,8 @@
 using Webhook.Cluster.Sweeps;
+using Webhook.Domain;
 using Webhook.Persistence;
 
-namespace Webhook.Cluster.Security;
+namespace Webhook.Cluster.Repair;
 
 /// <summary>Writes one kind of change again. That must be harmless, and must undo no later change.</summary>
 public interface IRepeater<in T>
@@ -18,19 +19,13 @@ public interface IRepeater<in T>
     }
 }
 
-/// <summary>How far a node has come since the latest suspected loss.</summary>
-/// <param name="IsRepeating">Whether a remembered change has yet to be written again.</param>
-/// <param name="ForgottenUntil">When the newest change that could not be repeated was written; null if there is none.</param>
-public sealed record RepeatStatus(bool IsRepeating, DateTimeOffset? ForgottenUntil);
-
 /// <summary>
 /// Remembers for an hour the changes that a subscription's state does not cover, such as erasures and link revocations, and
 /// writes them again whenever the database may have lost them.
 /// </summary>
-public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<ConfirmedChanges> log) : SweepService(Interval, clock)
+public sealed partial class ConfirmedChanges(RepairRounds rounds, TimeProvider clock, ILoggerFactory logs)
+    : SweepService(Interval, clock)
 {
-    public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
-
     /// <summary>An entry and a small change, such as a revocation.</summary>
     private const int EntryBytes = 250;
 
@@ -41,38 +36,72 @@ public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<Confirm
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Type, Kind> _kinds = [];
-    private int _round;
-    private int _pending;
-    private bool _hasLoggedFailure;
+
+    // Operators filter logs by the category that this class had when it was released.
+    private readonly ILogger _log = logs.CreateLogger("Webhook.Cluster.Security.ConfirmedChanges");
+
+    private int _failureLoggedInRound;
+    private bool _wasRepeating;
     private bool _isFull;
-    private DateTimeOffset? _forgottenUntil;
-
-    /// <summary>Like <see cref="_forgottenUntil"/>, but without the changes that this round has written.</summary>
-    private DateTimeOffset? _missedUntil;
-
-    /// <summary>Increases with each suspected loss.</summary>
-    public int Round => Volatile.Read(ref _round);
-
-    public RepeatStatus Status
-    {
-        get
-        {
-            lock (_lock)
-            {
-                return new RepeatStatus(_pending > 0, _missedUntil);
-            }
-        }
-    }
 
     /// <summary>The maximum holds the audit entries of an import with 50,000 rows.</summary>
     internal long MaxBytes { get; init; } = Math.Min(32 << 20, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 32);
 
-    /// <summary>Remembers a change, either before it is written, or afterwards with <paramref name="writtenIn"/>.</summary>
+    /// <summary>Remembers the change that <paramref name="write"/> returns, unless that is null.</summary>
+    public async Task<T?> WriteAsync<T>(IRepeater<T> repeater, Func<Task<T?>> write)
+        where T : class
+    {
+        // If the server changes during the write, the change must be repeated.
+        var round = rounds.Current;
+        var change = await write();
+        if (change is not null)
+        {
+            Add(repeater, change, extraBytes: 0, round);
+        }
+
+        return change;
+    }
+
+    /// <summary>Remembers a change before it is written.</summary>
     /// <param name="repeater">Writes the change again. Each type of change has one repeater.</param>
     /// <param name="change">The change.</param>
     /// <param name="extraBytes">The memory that a large change needs.</param>
-    /// <param name="writtenIn">The <see cref="Round"/> before the write, since the server may have changed meanwhile.</param>
-    public void Add<T>(IRepeater<T> repeater, T change, int extraBytes = 0, int? writtenIn = null)
+    public void Add<T>(IRepeater<T> repeater, T change, int extraBytes = 0)
+        where T : class => Add(repeater, change, extraBytes, rounds.Current);
+
+    /// <summary>Does not wait for the writes, so that a slow erasure holds up no revocation.</summary>
+    public override Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        lock (_lock)
+        {
+            var isRepeating = rounds.Status.IsRepeatingChanges;
+            if (_wasRepeating && !isRepeating)
+            {
+                LogRepeated();
+            }
+
+            _wasRepeating = isRepeating;
+            foreach (var kind in _kinds.Values)
+            {
+                while (kind.Entries.First?.Value is { } oldest
+                    && oldest.Copy.IsChecked
+                    && Clock.GetElapsedTime(oldest.Timestamp) >= RepairRounds.ChangeLifetime)
+                {
+                    ForgetOldest(kind);
+                    _isFull = false;
+                }
+
+                if (isRepeating && kind.Pass.IsCompleted)
+                {
+                    kind.Pass = Task.Run(() => RepeatAsync(kind, cancellationToken), cancellationToken);
+                }
+            }
+        }
+
+        return Task.CompletedTask;
+    }
+
+    private void Add<T>(IRepeater<T> repeater, T change, int extraBytes, int round)
         where T : class
     {
         lock (_lock)
@@ -84,61 +113,22 @@ public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<Confirm
                     forgotten => repeater.Forget((T)forgotten));
             }
 
-            var entry = new Entry(change, EntryBytes + extraBytes) { Round = writtenIn ?? _round };
+            var entry = new Entry(change, EntryBytes + extraBytes, rounds.TrackChange(round));
             Append(kind, new LinkedListNode<Entry>(entry));
             kind.Bytes += entry.Bytes;
-            _pending += entry.Round < _round ? 1 : 0;
             EvictOverflow();
         }
-    }
-
-    /// <summary>Call this when the database has lost records, or when its server has changed.</summary>
-    public void RepeatAll()
-    {
-        lock (_lock)
-        {
-            _round++;
-            _pending = _kinds.Values.Sum(kind => kind.Entries.Count);
-            _missedUntil = _forgottenUntil;
-            _hasLoggedFailure = false;
-        }
-    }
-
-    /// <summary>Does not wait for the writes, so that a slow erasure holds up no revocation.</summary>
-    public override Task RunOnceAsync(CancellationToken cancellationToken)
-    {
-        lock (_lock)
-        {
-            foreach (var kind in _kinds.Values)
-            {
-                while (kind.Entries.First?.Value is { } oldest
-                    && oldest.Round == _round
-                    && Clock.GetElapsedTime(oldest.Timestamp) >= Lifetime)
-                {
-                    ForgetOldest(kind);
-                    _isFull = false;
-                }
-
-                if (_pending > 0 && kind.Pass.IsCompleted)
-                {
-                    kind.Pass = Task.Run(() => RepeatAsync(kind, cancellationToken), cancellationToken);
-                }
-            }
-        }
-
-        return Task.CompletedTask;
     }
 
     private Task RepeatAsync(Kind kind, CancellationToken cancellationToken)
     {
         var pending = new List<LinkedListNode<Entry>>();
-        int round;
+        var round = rounds.Current;
         lock (_lock)
         {
-            round = _round;
             for (var node = kind.Entries.First; node is not null; node = node.Next)
             {
-                if (node.Value.Round < round)
+                if (node.Value.Copy.CheckedRound < round)
                 {
                     pending.Add(node);
                 }
@@ -155,7 +145,7 @@ public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<Confirm
             }
             catch (Exception e) when (!token.IsCancellationRequested)
             {
-                if (!Interlocked.Exchange(ref _hasLoggedFailure, true))
+                if (Interlocked.Exchange(ref _failureLoggedInRound, round) != round)
                 {
                     LogFailure(DatabaseFault.Describe(e));
                 }
@@ -168,20 +158,11 @@ public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<Confirm
     {
         lock (_lock)
         {
-            if (round != _round)
-            {
-                return;
-            }
-
             foreach (var node in batch.Where(node => node.List is not null))
             {
-                node.Value.Round = round;
+                node.Value.Copy.SetChecked(round);
                 kind.Entries.Remove(node);
                 Append(kind, node);
-                if (--_pending == 0)
-                {
-                    LogRepeated();
-                }
             }
         }
     }
@@ -207,20 +188,13 @@ public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<Confirm
         }
     }
 
-    private void ForgetOldest(Kind kind)
+    private static void ForgetOldest(Kind kind)
     {
         var entry = kind.Entries.First!.Value;
         kind.Entries.RemoveFirst();
         kind.Bytes -= entry.Bytes;
         kind.Forget(entry.Change);
-        _forgottenUntil = Later(_forgottenUntil, entry.WrittenAt);
-        if (entry.Round < _round)
-        {
-            _pending--;
-            _missedUntil = Later(_missedUntil, entry.WrittenAt);
-        }
-
-        static DateTimeOffset? Later(DateTimeOffset? known, DateTimeOffset time) => known > time ? known : time;
+        entry.Copy.Forget(new WriteTimes(LastWrite: default, LastChange: entry.WrittenAt));
     }
 
     [LoggerMessage(LogLevel.Warning, "Failed to repeat recent changes that the database may have lost; will retry: {Fault}")]
@@ -247,11 +221,8 @@ public sealed partial class ConfirmedChanges(TimeProvider clock, ILogger<Confirm
         public Task Pass { get; set; } = Task.CompletedTask;
     }
 
-    private sealed record Entry(object Change, int Bytes)
+    private sealed record Entry(object Change, int Bytes, RepairRounds.MemoryCopy Copy)
     {
-        /// <summary>The round of the latest write.</summary>
-        public int Round { get; set; }
-
         public DateTimeOffset WrittenAt { get; set; }
 
         public long Timestamp { get; set; }

@@ -1,13 +1,12 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Webhook.Cluster.Actors;
-using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Repair;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Subscriptions;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// Gets states that only this node's memory may still have back into the database, without waiting for their subscriptions' next
@@ -16,13 +15,13 @@ namespace Webhook.Cluster.Subscriptions;
 internal sealed partial class FailoverRepair(
     StoppedActors stopped,
     LostRecords lostRecords,
-    DatabaseLosses losses,
+    RepairRounds rounds,
     SubscriptionClient client,
     SubscriptionDirectory directory,
     ActorSystem system,
     IRequiredActor<SubscriptionActor> region,
     TimeProvider clock,
-    ILogger<FailoverRepair> log
+    ILoggerFactory logs
 ) : SweepService(Interval, clock)
 {
     private const int MaxConcurrency = 32;
@@ -33,11 +32,13 @@ internal sealed partial class FailoverRepair(
     /// <summary>Longer than sharding takes to restart the actors that it remembers.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
+    // Operators filter logs by the category that this class had when it was released.
+    private readonly ILogger _log = logs.CreateLogger("Webhook.Cluster.Subscriptions.FailoverRepair");
+
     private HashSet<KeptState> _previous = [];
 
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        stopped.RemoveExpiredBackoffs(Clock.GetUtcNow());
         stopped.Changed.Trim(Clock.GetUtcNow());
         var states = stopped.States;
         var waiting = states.Where(_previous.Contains).Concat(stopped.Changed.Unchecked).ToList();
@@ -49,12 +50,8 @@ internal sealed partial class FailoverRepair(
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        losses.Suspected += () =>
-        {
-            stopped.Rounds.Begin();
-            // The children of the region's shards. Unlike a message through the region, this starts no actor.
-            system.ActorSelection(region.ActorRef.Path / "*" / "*").Tell(DatabaseLostRecords.Instance);
-        };
+        // The children of the region's shards. Unlike a message through the region, this starts no actor.
+        rounds.Begun += () => system.ActorSelection(region.ActorRef.Path / "*" / "*").Tell(DatabaseLostRecords.Instance);
         return base.StartAsync(cancellationToken);
     }
 
@@ -69,10 +66,10 @@ internal sealed partial class FailoverRepair(
         }
 
         var id = state.SubscriptionId;
-        var round = stopped.Rounds.Current;
+        var round = rounds.Current;
         if (state.WasVerified && await IsStoredAsync(state))
         {
-            state.CheckedRound = round;
+            state.Copy.SetChecked(round);
             return;
         }
 
@@ -98,20 +95,20 @@ internal sealed partial class FailoverRepair(
         }
 
         var decision = await lostRecords.RepairAsync(id, state.Snapshot, state.Lineage, position.Value?.Latest ?? 0);
-        var isDone = decision.Repair == Repair.None
+        var isDone = decision.Action == RepairAction.None
             || (RepairRules.ReasonToDiscard(state.Snapshot.State, view.Value) is { } reason
                 ? await TryDiscardAsync(state, reason, cancellationToken)
                 : await TryResendAsync(state, cancellationToken));
         if (isDone)
         {
-            stopped.Forget(state, decision.Repair == Repair.None ? round : RepairRounds.Lost);
+            stopped.Forget(state, decision.Action == RepairAction.None ? round : RepairRounds.Lost);
         }
     }
 
     /// <summary>Only compares, since a state that has another owner is never restored. Most states then need no actor.</summary>
     private async Task<bool> IsStoredAsync(KeptState state) =>
         await lostRecords.RepairAsync(state.SubscriptionId, state.Snapshot, state.Lineage, otherOwnerAt: long.MaxValue)
-            is { Repair: Repair.None };
+            is { Action: RepairAction.None };
 
     private async Task<bool> TryResendAsync(KeptState state, CancellationToken cancellationToken)
     {

@@ -4,11 +4,10 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
-namespace Webhook.Tests.Subscriptions;
+namespace Webhook.Tests.Actors;
 
 public sealed class SubscriptionClientTests : TestKit
 {

@@ -1,6 +1,6 @@
-using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Actors;
 
-namespace Webhook.Tests.Subscriptions;
+namespace Webhook.Tests.Actors;
 
 [HasSystemTests]
 public sealed class SubscriptionDirectoryTests : IDisposable

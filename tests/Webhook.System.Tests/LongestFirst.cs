@@ -64,9 +64,9 @@ internal sealed class LongestFirst(
             Named(Longest).Union(all).Except(Named([.. UnderTraffic, .. Undisturbed, .. Alone])));
         var undisturbed = Task.WhenAll(Named(Undisturbed).Select(collection => RunAsync(new([collection]))));
         var underTraffic = RunAsync(new(Named(UnderTraffic)));
-        // Most tests wait more than they compute.
-        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 3)
-            .Concat(Enumerable.Repeat(Task.WhenAll(undisturbed, underTraffic), 2));
+        // Most tests wait more than they compute. But whatever slows the clusters under traffic also makes them cost more.
+        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount)
+            .Concat(Enumerable.Repeat(Task.WhenAll(undisturbed, underTraffic), 5));
         await Task.WhenAll(workers.Select(async before =>
         {
             await before;

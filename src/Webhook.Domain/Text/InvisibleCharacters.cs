@@ -27,7 +27,9 @@ public static class InvisibleCharacters
             position++;
             if (IsInvisible(rune) && !allowed.Contains(rune))
             {
-                return (rune, $"Character {position} is {NameOf(rune)} (U+{rune.Value:X4})");
+                // The dashboard turns any pasted line break into U+2028, so that code point would mislead.
+                var codePoint = rune.Value == 0x2028 ? "" : $" (U+{rune.Value:X4})";
+                return (rune, $"Character {position} is {NameOf(rune)}{codePoint}");
             }
         }
 

@@ -14,4 +14,8 @@ public class InvisibleCharactersTests
     [InlineData(" \uFEFF\n", "")]
     [InlineData("", "")]
     public void Trim_removes_only_invisible_characters(string text, string expected) => Assert.Equal(expected, InvisibleCharacters.Trim(text));
+
+    [Fact]
+    public void A_line_break_pasted_into_the_dashboard_is_named_without_a_code_point() =>
+        Assert.EndsWith("a line break", InvisibleCharacters.Find("a\u2028b")?.Phrase, StringComparison.Ordinal);
 }

@@ -17,8 +17,8 @@ internal static class AuditEndpoint
             .Produces<AuditList>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
 
     private static async Task<IResult> ListAsync(
-        AuditTable audit, CancellationToken cancellation, string? subscription = null, string? since = null, string? until = null,
-        string? before = null, int limit = 100)
+        AuditTable audit, AuditWriter writer, CancellationToken cancellation, string? subscription = null, string? since = null,
+        string? until = null, string? before = null, int limit = 100)
     {
         if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
@@ -46,6 +46,7 @@ internal static class AuditEndpoint
             cursor = id;
         }
 
+        await writer.FlushAsync(cancellation);
         return Results.Ok(await audit.PageAsync(subscription, from, to, cursor, limit, cancellation));
     }
 }

@@ -20,13 +20,14 @@ public sealed partial class AuditWriter(AuditTable table, ConfirmedChanges chang
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long queued entries are flushed during shutdown.</summary>
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>How long a shutdown or a reader waits for the queued entries.</summary>
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly Channel<AuditEntry> _queue = Channel.CreateBounded<AuditEntry>(
+    private readonly Channel<Queued> _queue = Channel.CreateBounded<Queued>(
         new BoundedChannelOptions(MaxQueued) { SingleReader = true });
     private readonly Lock _lock = new();
     private long _last;
+    private volatile Task _lastWrite = Task.CompletedTask;
 
     int IRepeater<AuditEntry>.BatchSize => BatchSize;
 
@@ -54,7 +55,9 @@ public sealed partial class AuditWriter(AuditTable table, ConfirmedChanges chang
                 Discarded = discarded,
             };
             changes.Add(this, entry, 2 * (entry.By.Length + entry.Change.Length + details.Length + (discarded?.Length ?? 0)));
-            isQueued = _queue.Writer.TryWrite(entry);
+            var queued = new Queued(entry, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            isQueued = _queue.Writer.TryWrite(queued);
+            _lastWrite = isQueued ? queued.Written.Task : _lastWrite;
         }
 
         if (!isQueued)
@@ -63,6 +66,10 @@ public sealed partial class AuditWriter(AuditTable table, ConfirmedChanges chang
         }
     }
 
+    /// <summary>Waits briefly for the entries queued so far, so that a reader sees this node's latest changes.</summary>
+    public Task FlushAsync(CancellationToken cancellationToken) =>
+        Task.WhenAny(_lastWrite, Task.Delay(FlushTimeout, cancellationToken));
+
     Task IRepeater<AuditEntry>.RepeatAsync(IReadOnlyList<AuditEntry> entries, CancellationToken cancellationToken) =>
         table.WriteAsync(entries, cancellationToken);
 
@@ -70,14 +77,14 @@ public sealed partial class AuditWriter(AuditTable table, ConfirmedChanges chang
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         _queue.Writer.TryComplete();
-        await Task.WhenAny(ExecuteTask ?? Task.CompletedTask, Task.Delay(StopTimeout, cancellationToken));
+        await Task.WhenAny(ExecuteTask ?? Task.CompletedTask, Task.Delay(FlushTimeout, cancellationToken));
         await base.StopAsync(cancellationToken);
     }
 
     /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var entries = new List<AuditEntry>(BatchSize);
+        var entries = new List<Queued>(BatchSize);
         while (await _queue.Reader.WaitToReadAsync(stoppingToken))
         {
             entries.Clear();
@@ -86,7 +93,8 @@ public sealed partial class AuditWriter(AuditTable table, ConfirmedChanges chang
                 entries.Add(entry);
             }
 
-            await WriteAsync(entries, stoppingToken);
+            await WriteAsync(entries.ConvertAll(queued => queued.Entry), stoppingToken);
+            entries.ForEach(queued => queued.Written.SetResult());
         }
     }
 
@@ -122,4 +130,6 @@ public sealed partial class AuditWriter(AuditTable table, ConfirmedChanges chang
         "Audit queue is full; \"{Change}\" of {Subscription} is recorded only in this log"
     )]
     private partial void LogLost(string change, string? subscription);
+
+    private sealed record Queued(AuditEntry Entry, TaskCompletionSource Written);
 }

@@ -127,10 +127,9 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
                 output.Split(Environment.NewLine).Where(line => line.Contains("event drop", StringComparison.Ordinal)));
             Assert.Matches(
                 "(?s)outbox list.*resume.*event drop.*full queue.*lesson_outbox_kept WHERE.*lesson_outbox WHERE", output);
-            await Eventually.TrueAsync(
-                async () => RecoveryInput.ParseAuditLog($"{await node.GetAsync("/v1/audit")}").Exists(
-                    change => change is { IsByRecovery: true, Subscription: "dropped-old" }),
-                "the audit log is written");
+            Assert.Contains(
+                RecoveryInput.ParseAuditLog($"{await node.GetAsync("/v1/audit")}"),
+                change => change is { IsByRecovery: true, Subscription: "dropped-old" });
         }
 
         // The printed command must not take the id for an option.

@@ -178,7 +178,8 @@ internal sealed class BenchCluster : IAsyncDisposable
         SubscribeToAsync(first, count, _ => UrlOf(path), maxInFlight, cancellation);
 
     /// <summary>Creates subscriptions with the URL that <paramref name="urlOf"/> returns for each number.</summary>
-    public Task SubscribeToAsync(long first, long count, Func<long, string> urlOf, int maxInFlight, CancellationToken cancellation)
+    public Task SubscribeToAsync(
+        long first, long count, Func<long, string> urlOf, int maxInFlight, CancellationToken cancellation)
     {
         var options = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellation };
         return Parallel.ForAsync(first, first + count, options, async (number, _) =>

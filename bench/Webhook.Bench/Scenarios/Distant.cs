@@ -6,7 +6,7 @@ using Webhook.Bench.Running;
 namespace Webhook.Bench.Scenarios;
 
 /// <summary>Throughput over HTTPS, to endpoints that respond after 100 ms.</summary>
-/// <param name="isHostShared">Whether all customers use one host, such as an automation service, so that its limit applies.</param>
+/// <param name="isHostShared">Whether all customers use one host, so that the limit for a host applies.</param>
 internal sealed class Distant(bool isHostShared) : ThroughputScenario
 {
     private const long Customers = 3_000;

@@ -49,7 +49,8 @@ public sealed class StoppedActorsTests
         _stopped.Supersede(_stopped.FindState("a")!, first);
         Assert.Null(_stopped.FindState("a"));
         _stopped.AddState("a", new SubscriptionSnapshot(Holding("second"), []), Lineage.None, TestSubscription.Epoch);
-        Assert.Equal(["first", "second"], _stopped.States.Select(kept => kept.Snapshot.State.Held.Queued.Values.Single().EventId));
+        Assert.Equal(
+            ["first", "second"], _stopped.States.Select(kept => kept.Snapshot.State.Held.Queued.Values.Single().EventId));
 
         _stopped.Remove(_stopped.States[0]);
         Assert.Same(_stopped.FindState("a"), Assert.Single(_stopped.States));

@@ -66,7 +66,10 @@ public sealed class RecordReaderTests
                 typeof(EventsDelivered), typeof(EventsSummarized),
             ]),
         new(FailureScan, "has a failed attempt", AllButFailures),
-        new(FailureScan, "has a failed attempt", AllButFailures) { From = "Failures =", Until = "public async", Pattern = InList },
+        new(FailureScan, "has a failed attempt", AllButFailures)
+        {
+            From = "Failures =", Until = "public async", Pattern = InList,
+        },
         new(
             "Webhook.Cluster/Subscriptions/History/Journal/HistoryRecords.cs", "contains a payload",
             [.. Creations, .. Changes, .. Failures, .. Removals, .. Housekeeping, Batch, typeof(EventsSummarized)]),

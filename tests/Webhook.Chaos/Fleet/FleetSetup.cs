@@ -1,5 +1,4 @@
 using System.Net;
-using System.Reflection;
 using System.Security.Cryptography;
 using Webhook.Chaos.Commands;
 using Webhook.Harness.Databases;
@@ -43,15 +42,11 @@ internal static class FleetSetup
             Settings = settings,
         })]);
 
-    /// <summary>Beyond loopback, a node needs these opt-outs. Versions before 0.21.0 refuse them as unknown settings.</summary>
-    private static NodeSetup WithoutCertificates(NodeSetup setup)
+    /// <summary>Beyond loopback, a node needs these opt-outs.</summary>
+    private static NodeSetup WithoutCertificates(NodeSetup setup) => setup with
     {
-        var assembly = Path.Combine(Path.GetDirectoryName(setup.Program)!, "Webhook.Cluster.dll");
-        string[] optOuts = ["--Webhook:Remoting:AllowPlaintext=true", "--Webhook:Secrets:AllowUnencryptedKeys=true"];
-        return AssemblyName.GetAssemblyName(assembly).Version < new Version(0, 21)
-            ? setup
-            : setup with { Settings = [.. setup.Settings, .. optOuts] };
-    }
+        Settings = [.. setup.Settings, "--Webhook:Remoting:AllowPlaintext=true", "--Webhook:Secrets:AllowUnencryptedKeys=true"],
+    };
 
     private static IEnumerable<NodeSetup> WithSeedNodes(List<NodeSetup> setups)
     {

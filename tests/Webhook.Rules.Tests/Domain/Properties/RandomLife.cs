@@ -18,6 +18,9 @@ internal sealed class RandomLife
     /// <summary>Longer than the retry interval.</summary>
     public static readonly TimeSpan BusyFor = TimeSpan.FromMinutes(7);
 
+    /// <summary>The step that reactivates a cancelled subscription, and keeps its history.</summary>
+    public static readonly Step Reactivation = new(99, 1);
+
     private static readonly End[] Ends =
     [
         End.Ok, End.Ok, End.Ok, End.Refused, End.Refused, End.Broken, End.Broken, End.Timeout, End.Busy(BusyFor, Busy),
@@ -227,7 +230,7 @@ internal sealed class RandomLife
                 _ = (number % 5) switch
                 {
                     0 => Subscription.Put(maxInFlight: width),
-                    1 => Subscription.Put(url: $"https://example.com/{number % 3}"),
+                    1 => PutOrReactivate($"https://example.com/{number % 3}", discard: null),
                     2 => Subscription.Put(authorization: $"Bearer {number % 3}"),
                     3 => Subscription.Put(secret: Secret),
                     _ => Subscription.Put(url: TestSubscription.Url, discard: true),
@@ -237,11 +240,25 @@ internal sealed class RandomLife
                 Subscription.Cancel();
                 break;
             default:
-                Subscription.Put(
+                PutOrReactivate(
                     url: number % 4 == 0 ? $"https://example.com/{number % 3}" : TestSubscription.Url,
                     discard: (number % 3) switch { 0 => true, 1 => false, _ => null });
                 break;
         }
+    }
+
+    private object? PutOrReactivate(string url, bool? discard)
+    {
+        var (before, snapshot) = (Subscription.Durable, Subscription.Snapshot);
+        var reply = Subscription.Put(url, discard: discard);
+        // A rejected request saves no snapshot, and must expire nothing.
+        if (discard != true && Subscription.Now - before.CancelledAt >= Subscription.Policy.Retention
+            && !ReferenceEquals(snapshot, Subscription.Snapshot))
+        {
+            _rules.NoteExpiry(before.LastRecord);
+        }
+
+        return reply;
     }
 
     private Receipt Take(AcceptEvent notification)

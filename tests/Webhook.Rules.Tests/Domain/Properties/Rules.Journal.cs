@@ -11,12 +11,15 @@ internal sealed partial class Rules
     {
         var outstanding = new HashSet<string>(StringComparer.Ordinal);
         var start = 0L;
-        foreach (var (happened, sequence) in subscription.Journal.SelectMany((e, i) => e.Parts.Select(part => (part, i + 1L))))
+        foreach (var (happened, sequence) in ListPartsAndExpiries())
         {
             switch (happened)
             {
                 case SubscriptionCreated:
                     start = sequence;
+                    outstanding.Clear();
+                    break;
+                case null:
                     outstanding.Clear();
                     break;
                 case EventAccepted e:
@@ -48,11 +51,11 @@ internal sealed partial class Rules
     {
         var last = 0L;
         var pending = new Dictionary<string, long>(StringComparer.Ordinal);
-        foreach (var happened in subscription.Journal.SelectMany(e => e.Parts))
+        foreach (var (happened, _) in ListPartsAndExpiries())
         {
             switch (happened)
             {
-                case SubscriptionCreated:
+                case SubscriptionCreated or null:
                     pending.Clear();
                     break;
                 case EventAccepted e:
@@ -96,7 +99,7 @@ internal sealed partial class Rules
         foreach (var happened in subscription.Journal)
         {
             var before = state;
-            state = SubscriptionRules.Apply(before, happened);
+            state = Apply(before, happened);
             if (happened is not AttemptFailed { Consequence: FailureConsequence.Wait, Attempt.Status: not 429 } failed || MayBeShort(before, failed))
             {
                 continue;
@@ -130,7 +133,7 @@ internal sealed partial class Rules
                     "A subscription is suspended without a probe.");
             }
 
-            state = SubscriptionRules.Apply(state, happened);
+            state = Apply(state, happened);
         }
     }
 
@@ -146,7 +149,7 @@ internal sealed partial class Rules
         SubscriptionState state = SubscriptionState.Initial;
         foreach (var happened in subscription.Journal)
         {
-            var next = SubscriptionRules.Apply(state, happened);
+            var next = Apply(state, happened);
             if (happened is AttemptFailed { Consequence: not FailureConsequence.None } failed)
             {
                 var isPaced = failed.Consequence == FailureConsequence.Wait && MayBeShort(state, failed) && failed.Retry!.Number == failures;

@@ -34,8 +34,10 @@ internal sealed partial class Rules
         foreach (var happened in subscription.Journal)
         {
             var before = state;
-            state = SubscriptionRules.Apply(before, happened);
-            (isOut, isFull) = happened is SubscriptionCreated ? (false, false) : (isOut, isFull);
+            state = Apply(before, happened);
+            (isOut, isFull) = happened is SubscriptionCreated or SubscriptionRecreated { HasExpired: true }
+                ? (false, false)
+                : (isOut, isFull);
             isFull &= happened.Parts is not [EventsDelivered first, ..] || happened.Parts.Count == 1 || IsStillFull(SubscriptionRules.Apply(before, first));
             string? kind = null;
             if (state.IsSuspended && !before.IsSuspended)

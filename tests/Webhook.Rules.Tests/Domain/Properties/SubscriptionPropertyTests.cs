@@ -1,4 +1,5 @@
 using CsCheck;
+using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain.Properties;
 
@@ -37,6 +38,25 @@ public class SubscriptionPropertyTests
     public void All_rules_hold_with_event_types() => Sample(Gen.Int[1, 4], jumps: false, times: 500, hasTypes: true);
 
     [Fact]
+    public void All_rules_hold_around_a_reactivation_after_the_retention_period()
+    {
+        var late = Enumerable.Range(0, 30).Count(seed =>
+        {
+            var random = Generators.CreateRandom(seed);
+            var life = new RandomLife(
+                random.Next(1, 4), random.Next(4), jumps: seed % 5 == 0, waits: seed % 3 == 0, hasLateRetries: seed % 2 == 0);
+            life.Through(RandomSteps(random, 25));
+            life.Subscription.Cancel();
+            life.Subscription.Minutes(60);
+            life.Through([.. RandomSteps(random, 4), RandomLife.Reactivation, .. RandomSteps(random, 25)]);
+            life.ToItsEnd();
+            return life.Subscription.Recorded<SubscriptionRecreated>().Any(record => record.HasExpired == true);
+        });
+
+        Assert.NotEqual(0, late);
+    }
+
+    [Fact]
     [SystemTest]
     public void All_rules_hold_without_concurrency() => Sample(Gen.Const(1), jumps: false, times: 500);
 
@@ -64,10 +84,13 @@ public class SubscriptionPropertyTests
             var random = Generators.CreateRandom(seed);
             var life = new RandomLife(
                 random.Next(1, 4), random.Next(4), jumps: seed % 4 == 0, waits: seed % 3 == 0, hasLateRetries: seed % 5 < 2);
-            life.Through(Enumerable.Range(0, random.Next(40)).Select(_ => new Step(random.Next(100), random.Next(10_000))));
+            life.Through(RandomSteps(random, 40));
             life.WithoutRecovery(random.GetItems(errors, random.Next(1, 4)));
         });
     }
+
+    private static IEnumerable<Step> RandomSteps(Random random, int fewerThan) =>
+        Enumerable.Range(0, random.Next(fewerThan)).Select(_ => new Step(random.Next(100), random.Next(10_000)));
 
     private static void Sample(Gen<int> width, bool jumps, int times, bool hasLateRetries = false, bool hasTypes = false) =>
         Gen.Select(width, Gen.Int[0, 3], Gen.Bool, Steps).Seeded().Sample(

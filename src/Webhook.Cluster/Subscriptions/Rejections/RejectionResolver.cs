@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
@@ -25,12 +24,6 @@ public sealed partial class RejectionResolver(
     /// <summary>Event ids for one message.</summary>
     private const int MaxEvents = 1_000;
 
-    /// <summary>
-    /// A round that resolves nothing is followed by this multiple of its duration, because busy subscriptions can have thousands
-    /// of unresolved rejections for days.
-    /// </summary>
-    private const int PauseFactor = 19;
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Well within the ten minutes for which a subscription remembers an accepted id.</summary>
@@ -39,6 +32,11 @@ public sealed partial class RejectionResolver(
     /// <summary>How long a sender that was asked to retry is expected to do so.</summary>
     private static readonly TimeSpan RetryPeriod = TimeSpan.FromDays(3);
 
+    /// <summary>
+    /// Follows a round that resolves nothing, because busy subscriptions can have thousands of unresolved rejections for days.
+    /// </summary>
+    private readonly RefreshPause _pause = new(factor: 19);
+
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         if (accepting.GetIds() is not { Count: > 0 } ids)
@@ -46,7 +44,7 @@ public sealed partial class RejectionResolver(
             return;
         }
 
-        var (startedAt, hasResolved) = (Stopwatch.GetTimestamp(), false);
+        var (startedAt, hasResolved) = (Clock.GetTimestamp(), false);
         await table.Ledger.EnsureAsync(cancellationToken);
         foreach (var chunk in ids.Chunk(MaxLookups))
         {
@@ -57,9 +55,10 @@ public sealed partial class RejectionResolver(
         }
 
         accepting.EndRound();
-        if (!hasResolved && (PauseFactor * Stopwatch.GetElapsedTime(startedAt)) - PollInterval is { Ticks: > 0 } pause)
+        var pause = _pause.After(Clock.GetElapsedTime(startedAt)) - PollInterval;
+        if (!hasResolved && pause > TimeSpan.Zero)
         {
-            await Task.Delay(pause < MaxPause ? pause : MaxPause, cancellationToken);
+            await Task.Delay(pause < MaxPause ? pause : MaxPause, Clock, cancellationToken);
         }
     }
 

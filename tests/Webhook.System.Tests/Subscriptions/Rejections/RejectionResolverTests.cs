@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain.Commands;
@@ -31,6 +32,21 @@ public sealed class RejectionResolverTests
         Assert.Equal(["corrected"], IdsOf(rejections, r => r.TryGetProperty("accepted_later", out _)));
         var found = await node.OkAsync(HttpMethod.Post, "/v1/learners/search", """{"email":"sample@example.com"}""");
         Assert.Equal(["regraded"], IdsOf(found.GetProperty("events"), e => e.GetProperty("state").GetString() == "rejected"));
+    }
+
+    [Fact]
+    public async Task One_slow_round_does_not_postpone_the_next()
+    {
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Enabled=false");
+        await node.CreateAsync("acme", "https://example.com/hook");
+        await node.SendAsync("acme", "lesson-1");
+        var slowClock = new FakeTimeProvider(DateTimeOffset.UtcNow) { AutoAdvanceAmount = TimeSpan.FromSeconds(4) };
+        using var resolver = ActivatorUtilities.CreateInstance<RejectionResolver>(node.Services, slowClock);
+
+        // A pause would never end, because nothing advances the clock meanwhile.
+        var round = resolver.RunOnceAsync(default);
+
+        Assert.Null(await Record.ExceptionAsync(() => round.WaitAsync(TimeSpan.FromSeconds(30))));
     }
 
     [Fact]

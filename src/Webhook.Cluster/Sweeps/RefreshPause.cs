@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Dashboard;
+namespace Webhook.Cluster.Sweeps;
 
 /// <summary>Spaces out the automatic refreshes of an expensive query, by a multiple of its duration.</summary>
 internal sealed class RefreshPause(int factor = 9)

@@ -28,7 +28,8 @@ public sealed class DatabaseCopyTests : IDisposable
     {
         // The other tests copy the released database as it is, without these tables.
         await _source.OpenDatabase().EnsureAsync(SignOutTable.Definition);
-        await new ReplayTable(_source.OpenDatabase()).TrySaveAsync(new StoredReplay { Subscription = "a", Id = "1" });
+        await new ReplayTable(_source.OpenDatabase(), TimeProvider.System, Changes.NeverRepeated())
+            .TrySaveAsync(new StoredReplay { Subscription = "a", Id = "1" });
         // These rows are only in the write-ahead log, as after a crash.
         await ChangeSourceAsync("""
             INSERT INTO webhook_links VALUES ('a', 1), ('A', 2);

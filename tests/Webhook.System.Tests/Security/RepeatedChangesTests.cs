@@ -11,6 +11,7 @@ using Webhook.Cluster.Mail;
 using Webhook.Cluster.Repair;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
@@ -57,7 +58,7 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
     public async Task An_erasure_is_repeated_for_its_events_and_rejections_and_later_lessons_stay()
     {
         await SendAsync("delivered");
-        await _node.AwaitAsync(Id, view => view.GetProperty("delivered").GetInt32() == 1, "the delivery is recorded");
+        await AwaitDeliveriesAsync(1);
         await _node.OkAsync(HttpMethod.Post, $"{Path}/pause");
         await SendAsync("queued");
         await RejectAsync("rejected");
@@ -153,6 +154,48 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
         Assert.Null((await GetViewAsync()).ContactEmail);
         await Eventually.TrueAsync(async () => await CountRowsWithAsync("Sampleson") == 0, "the payload is deleted again");
     }
+
+    [Fact]
+    public async Task A_replay_that_stopped_is_still_listed_and_a_dismissed_one_is_not()
+    {
+        var stopped = new StoredReplay { Subscription = Id, Id = "dismissed", Generation = 1, Run = 1, State = "stopped" };
+        await Get<ReplayTable>().TrySaveAsync(stopped);
+        await DisconnectStandbyAsync();
+        await _node.OkAsync(HttpMethod.Delete, $"{Path}/replays/dismissed");
+        await Get<ReplayTable>().TrySaveAsync(stopped with { Id = "stopped" });
+
+        await FailOverAsync();
+
+        var replays = (await _node.GetAsync($"{Path}/replays")).GetProperty("replays");
+        Assert.Equal("stopped", Assert.Single(replays.EnumerateArray()).GetProperty("id").GetString());
+    }
+
+    [Fact]
+    public async Task An_event_whose_replay_was_lost_is_listed_with_its_earlier_delivery()
+    {
+        await SendAsync("lesson-1");
+        await AwaitDeliveriesAsync(1);
+        await DisconnectStandbyAsync();
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/replay", """{"events":["lesson-1"]}""");
+        await AwaitDeliveriesAsync(2);
+        await SendAsync("lesson-2");
+        await AwaitDeliveriesAsync(3);
+        Assert.Equal(["lesson-2", "lesson-1"], await ListDeliveredAsync());
+
+        await FailOverAsync();
+        await GetViewAsync();
+
+        Assert.Equal(["lesson-1"], await ListDeliveredAsync());
+
+        async Task<List<string?>> ListDeliveredAsync() =>
+        [
+            .. (await _node.GetAsync($"{Path}/events?state=delivered")).GetProperty("events").EnumerateArray()
+                .Select(e => e.GetProperty("event_id").GetString()),
+        ];
+    }
+
+    private Task<JsonElement> AwaitDeliveriesAsync(int count) =>
+        _node.AwaitAsync(Id, view => view.GetProperty("delivered").GetInt32() == count, "the delivery is recorded");
 
     private Task<JsonElement> SetContactAsync(string email) =>
         _node.OkAsync(HttpMethod.Put, Path, JsonSerializer.Serialize(new { contact_email = email }));

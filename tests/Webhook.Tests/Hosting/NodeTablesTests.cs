@@ -81,7 +81,8 @@ public sealed class NodeTablesTests : IDisposable
     [MemberData(nameof(Providers))]
     public async Task A_replay_is_written_and_deleted_only_by_its_latest_run(string provider)
     {
-        var table = new ReplayTable(await AnyDatabase.OpenAsync(provider, _folder));
+        var clock = new FakeTimeProvider(Noon);
+        var table = new ReplayTable(await AnyDatabase.OpenAsync(provider, _folder), clock, Changes.NeverRepeated());
         var first = new StoredReplay { Subscription = "a", Id = "1", Run = 1, NodeUid = 7, Until = Noon.UtcTicks };
         var second = first with { Run = 2, NodeUid = 8, Reason = "Paused.", PositionOffset = int.MinValue };
         Assert.True(await table.TrySaveAsync(first));
@@ -95,7 +96,13 @@ public sealed class NodeTablesTests : IDisposable
         Assert.Empty(await table.ListAsync("A", default));
 
         await table.DeleteAsync(second);
+        Assert.False(await table.TrySaveAsync(second));
         Assert.Empty(await table.ListAsync("a", default));
+
+        // A later deletion removes the expired tombstone.
+        clock.Advance(TimeSpan.FromHours(25));
+        await table.DeleteAsync(first with { Id = "2" });
+        Assert.True(await table.TrySaveAsync(second));
     }
 
     [Theory]

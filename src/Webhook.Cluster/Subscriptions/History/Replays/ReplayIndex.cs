@@ -60,6 +60,14 @@ internal sealed class ReplayIndex(JournalReader journal)
         return range.Replayed;
     }
 
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _cache.Clear();
+        }
+    }
+
     /// <summary>
     /// Returns the cached range, or a new empty range if <paramref name="from"/> is past its end. Filling that gap could cost
     /// more than starting over.

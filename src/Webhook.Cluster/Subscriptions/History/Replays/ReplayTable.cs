@@ -1,16 +1,22 @@
 using LinqToDB;
 using LinqToDB.Async;
+using Webhook.Cluster.Repair;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>
-/// Stores the status of time range replays. Every method throws a database fault if the database is unavailable. A failover
-/// needs no repair, because an older position only repeats some events.
+/// Stores the status of time range replays. Every method throws a database fault if the database is unavailable. After a
+/// failover, only a run's last write must be repeated, because a running replay keeps writing its row.
 /// </summary>
-public sealed class ReplayTable(Database database)
+public sealed class ReplayTable(Database database, TimeProvider clock, ConfirmedChanges changes) : IRepeater<StoredReplay>
 {
     internal const string Name = "webhook_replays";
+
+    /// <summary>A tombstone's state. Without the row, another node's repeated write would bring the replay back.</summary>
+    private const string Deleted = "deleted";
+
+    private static readonly TimeSpan TombstoneLifetime = TimeSpan.FromDays(1);
 
     internal static readonly TableDefinition Definition = new(Name, engine =>
         $"""
@@ -45,13 +51,36 @@ public sealed class ReplayTable(Database database)
     {
         await database.EnsureAsync(Definition, cancellation);
         return await database.ReadAsync(
-            connection => connection.GetTable<StoredReplay>().Where(row => row.Subscription == subscription)
+            connection => connection.GetTable<StoredReplay>()
+                .Where(row => row.Subscription == subscription && row.State != Deleted)
                 .OrderByDescending(row => row.StartedAt).ToListAsync(cancellation),
             cancellation);
     }
 
     /// <summary>Stores a replay, even if a failover has lost its row. Returns false if another run has taken it over.</summary>
-    public async Task<bool> TrySaveAsync(StoredReplay replay)
+    public async Task<bool> TrySaveAsync(StoredReplay replay) => replay.State == ReplayStatus.Running
+        ? await TryWriteAsync(replay)
+        : await changes.WriteAsync(this, async () => await TryWriteAsync(replay) ? replay : null) is not null;
+
+    /// <summary>Deletes a replay, unless it has been continued since it was read.</summary>
+    public async Task DeleteAsync(StoredReplay replay)
+    {
+        var now = clock.GetUtcNow();
+        await TrySaveAsync(replay with { State = Deleted, Run = replay.Run + 1, NodeUid = 0, UpdatedAt = now.UtcTicks });
+        var (subscription, expiredBefore) = (replay.Subscription, (now - TombstoneLifetime).UtcTicks);
+        await database.WriteAsync(connection => connection.GetTable<StoredReplay>()
+            .DeleteAsync(row => row.Subscription == subscription && row.State == Deleted && row.UpdatedAt < expiredBefore));
+    }
+
+    async Task IRepeater<StoredReplay>.RepeatAsync(IReadOnlyList<StoredReplay> replays, CancellationToken cancellationToken)
+    {
+        foreach (var replay in replays)
+        {
+            await TryWriteAsync(replay);
+        }
+    }
+
+    private async Task<bool> TryWriteAsync(StoredReplay replay)
     {
         var (subscription, id, run, uid) = (replay.Subscription, replay.Id, replay.Run, replay.NodeUid);
         var isOwn = false;
@@ -69,13 +98,5 @@ public sealed class ReplayTable(Database database)
             }
         });
         return isOwn;
-    }
-
-    /// <summary>Deletes a replay, unless it has been continued since it was read.</summary>
-    public Task DeleteAsync(StoredReplay replay)
-    {
-        var (subscription, id, run) = (replay.Subscription, replay.Id, replay.Run);
-        return database.WriteAsync(connection => connection.GetTable<StoredReplay>()
-            .DeleteAsync(row => row.Subscription == subscription && row.Id == id && row.Run == run));
     }
 }

@@ -73,8 +73,11 @@ internal sealed class DeliveryLimiter : IDisposable
     /// <summary>The maximum number of POSTs in flight on a node, including slow POSTs.</summary>
     /// <param name="perNode">The number of permits; null to derive it from available memory.</param>
     public static int MaxInFlight(int? perNode) =>
-        perNode * OpenPerNodePermit
-        ?? (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / BytesPerPost, MinDefaultLimit, MaxDefaultLimit);
+        perNode * OpenPerNodePermit ?? ScaleToHeap(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, BytesPerPost);
+
+    /// <summary>A default limit for connections, which allows one for every <paramref name="bytesEach"/> of the heap.</summary>
+    public static int ScaleToHeap(long heapBytes, long bytesEach) =>
+        (int)Math.Clamp(heapBytes / bytesEach, MinDefaultLimit, MaxDefaultLimit);
 
     /// <summary>Requests a permit, which is granted immediately if one is free.</summary>
     /// <param name="host">The host of the callback URL.</param>

@@ -57,7 +57,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         _clock = clock;
         var limit = DeliveryLimiter.MaxInFlight(options.MaxInFlightPerNode);
         _deadlines = new DefaultObjectPoolProvider { MaximumRetained = limit }.Create(new DeadlinePolicy());
-        var idle = new IdleConnections(limit);
+        var idle = new IdleConnections(
+            IdleConnections.GetCapacity(options.MaxInFlightPerNode, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes));
         _createClient = (subscriptionId, tls) => new EndpointClient(
             options, connector.For(subscriptionId), idle, tls is null ? null : new TlsCredentials(tls, secrets), secrets, clock);
         _shared = _createClient("", null);

@@ -126,6 +126,13 @@ public sealed class ReusedConnectionTests
         }
     }
 
+    [Theory]
+    [InlineData(128, 1_024)]
+    [InlineData(1_536, 6_144)]
+    [InlineData(65_536, 10_000)]
+    public void By_default_a_node_keeps_four_idle_connections_for_each_MiB_of_heap(long heapMebibytes, int expected) =>
+        Assert.Equal(expected, IdleConnections.GetCapacity(perNode: null, heapMebibytes << 20));
+
     private static WebhookHttpClient Client(DeliveryOptions options, INameResolver names, TimeProvider clock) =>
         new(options, new EgressPolicy(["127.0.0.0/8"]), names, TestVault.Shared, clock);
 

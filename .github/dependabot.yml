@@ -18,9 +18,6 @@ updates:
     ignore:
       # The compatibility tests reference our released packages.
       - dependency-name: Webhook.*
-      # Minimum versions for senders: raising them forces every sender to upgrade. Security updates are still proposed.
-      - dependency-name: Microsoft.Extensions.*.Abstractions
-        update-types: ["version-update:semver-major", "version-update:semver-minor", "version-update:semver-patch"]
 
   # There is no dotnet-sdk entry, because global.json names the minimum SDK. Raising it would lock out users of older SDKs,
   # and .ci/oldest-sdk would follow it instead of failing.

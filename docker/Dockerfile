@@ -1,6 +1,6 @@
 # Build from the repository root: docker build --file docker/Dockerfile --tag webhook-actors .
 # Needs BuildKit. The SDK runs natively and cross-compiles for --platform, because it does not work under emulation.
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 ARG TARGETARCH
 ARG PetabridgeCmd=false
 WORKDIR /source
@@ -25,7 +25,7 @@ COPY src/ src/
 RUN dotnet publish src/Webhook.Cluster --no-restore --arch ${TARGETARCH} --configuration Release --output /app -p:PetabridgeCmd=${PetabridgeCmd} -p:UseAppHost=false -p:RunAnalyzers=false
 
 # Chiseled images have no shell or package manager. "extra" adds the time zone data needed to parse event dates.
-FROM mcr.microsoft.com/dotnet/aspnet:10.0-noble-chiseled-extra
+FROM mcr.microsoft.com/dotnet/aspnet:11.0-resolute-chiseled-extra
 WORKDIR /app
 COPY --from=build /app ./
 # The base image's non-root user. Kubernetes needs a numeric id to verify runAsNonRoot.

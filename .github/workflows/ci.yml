@@ -38,6 +38,9 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
@@ -96,7 +99,7 @@ jobs:
         shell: bash
         run: |
           dotnet tool install --global pbm --allow-roll-forward
-          dotnet src/Webhook.Cluster/bin/Release/net10.0/Webhook.Cluster.dll >node.log 2>&1 &
+          dotnet src/Webhook.Cluster/bin/Release/net11.0/Webhook.Cluster.dll >node.log 2>&1 &
           node=$!
           trap 'kill "$node" || true; cat node.log' EXIT
           curl --fail --silent --show-error --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:8080/healthz/ready

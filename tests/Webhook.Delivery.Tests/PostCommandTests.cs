@@ -42,8 +42,8 @@ public sealed partial class PostCommandTests
         Assert.Equal(HeadersOf(own).Append("Authorization: Bearer a b").Order(StringComparer.Ordinal), HeadersOf(byHand).Order(StringComparer.Ordinal));
         var body = byHand[^1];
         Assert.Equal(
-            System.Text.Json.JsonDocument.Parse(payload).RootElement.GetProperty("name").GetString(),
-            System.Text.Json.JsonDocument.Parse(body).RootElement.GetProperty("name").GetString());
+            System.Text.Json.JsonElement.Parse(payload).GetProperty("name").GetString(),
+            System.Text.Json.JsonElement.Parse(body).GetProperty("name").GetString());
         Assert.Contains(
             $"webhook-signature: {WebhookSignature.Sign([Secret], "event-1", Posting.Now.ToUnixTimeSeconds(), Encoding.UTF8.GetBytes(body))}",
             byHand);

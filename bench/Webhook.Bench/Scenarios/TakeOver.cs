@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net.Http.Json;
 using Webhook.Bench.Commands;
 using Webhook.Bench.Measuring;
 using Webhook.Bench.Processes;

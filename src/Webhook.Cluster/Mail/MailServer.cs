@@ -92,7 +92,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
     {
         try
         {
-            return await _client.SendAsync(mail, cancellationToken);
+            return (await _client.SendAsync(mail, cancellationToken)).ResponseText;
         }
         catch (SmtpCommandException e)
             when (e.ErrorCode is SmtpErrorCode.RecipientNotAccepted or SmtpErrorCode.MessageNotAccepted
@@ -143,7 +143,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
                 : "failed the TLS handshake. Its certificate must be trusted and match the host name.",
             NotSupportedException when options.Tls == MailTls.StartTls && !_client.IsSecure =>
                 "does not offer STARTTLS. Set Webhook:Mail:Tls to always or none.",
-            NotSupportedException when _client.Capabilities.HasFlag(SmtpCapabilities.Authentication) =>
+            NotSupportedException when _client.Capabilities.Contains(SmtpCapability.Authentication) =>
                 $"supports only {string.Join(", ", _client.AuthenticationMechanisms)}. Use a mail server that supports password "
                     + "authentication.",
             NotSupportedException => options.Tls == MailTls.None

@@ -122,7 +122,7 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
     private async Task ShutDownAsync()
     {
         EndCall();
-        await Task.WhenAny(_drained.Task, Task.Delay(_options.DisposeTimeout)).ConfigureAwait(false);
+        await _drained.Task.EndsWithinAsync(_options.DisposeTimeout).ConfigureAwait(false);
         await _disposed.CancelAsync().ConfigureAwait(false);
         _monitor.Dispose();
         _receipts.Dispose();

@@ -130,7 +130,7 @@ internal sealed class RemotingTransport : ISenderTransport
                     _logger.TryLog(log => log.LogWarning("Failed to reconnect to the cluster; will retry. {Error}", e.Message));
                 }
 
-                await Task.WhenAny(_stop.Task, Task.Delay(RetryDelay)).ConfigureAwait(false);
+                await _stop.Task.EndsWithinAsync(RetryDelay).ConfigureAwait(false);
             }
         }
 

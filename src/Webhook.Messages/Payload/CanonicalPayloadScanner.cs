@@ -97,7 +97,9 @@ internal static class CanonicalPayloadScanner
 
         var fraction = length - 2 - point;
         var isMinimal = fraction == 0 || (fraction is >= 2 and <= 8 && from[point] == (byte)'.' && from[length - 3] != (byte)'0');
-        return isMinimal && PayloadJson.Open(from[..length]).TryGetDateTimeOffset(out _) ? length : 0;
+        // The JSON reader accepts 24:00:00, whose canonical form is the start of the next day.
+        var isEndOfDay = from[12..].StartsWith("24"u8);
+        return isMinimal && !isEndOfDay && PayloadJson.Open(from[..length]).TryGetDateTimeOffset(out _) ? length : 0;
     }
 
     /// <summary>Scans an http or https URL with a DNS name and no port.</summary>

@@ -67,7 +67,7 @@ internal static partial class PayloadText
             }
             else if (isValid || length > 1)
             {
-                text.Append(character.ToString());
+                text.Append(character);
             }
             else
             {

@@ -21,7 +21,7 @@ internal static class StrictReading
         {
             TypeInfoResolver = json.OriginatingResolver!.WithAddedModifier(MakeStrict),
         };
-        return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
+        return options.GetTypeInfo<T>();
     }
 
     private static void MakeStrict(JsonTypeInfo type)

@@ -159,7 +159,7 @@ internal sealed partial class PrimarySelector(HostList hosts, Func<string, Task>
             }
 
             // A standby can be promoted while a silent host uses up its timeout.
-            await Task.WhenAny(firstChecks, Task.Delay(CheckInterval, clock)).ConfigureAwait(false);
+            await ((Task)firstChecks).WaitAsync(CheckInterval, clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             RecordFaults(checks);
             checks = [.. checks.Select((check, i) => check.IsCompleted && !HasPassed(check) ? CheckAsync(names[i]) : check)];
         }

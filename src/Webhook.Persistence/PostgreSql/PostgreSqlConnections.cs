@@ -47,9 +47,8 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
     public static string ApplyDefaults(string connectionString)
     {
         var settings = ApplySharedDefaults(connectionString);
-        // PostgreSqlStatements prepares statements itself when that is safe, and needs exclusive use of a connection.
+        // PostgreSqlStatements prepares statements itself when that is safe.
         settings.MaxAutoPrepare = 0;
-        settings.Multiplexing = false;
         SetDefault(settings, "Maximum Pool Size", PoolSize);
         SetDefault(settings, "Command Timeout", CommandTimeout);
         SetDefault(settings, "Application Name", "webhook");

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Microsoft.Playwright;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Cluster;

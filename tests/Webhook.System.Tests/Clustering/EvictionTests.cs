@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Cluster;
@@ -100,7 +99,7 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
             () => exited.IsCompleted || view.State.Members[0].Status != MemberStatus.Up, "the leader is leaving");
         // The other member stalls for long enough that a leader which did not wait would exit first.
         membership.Suspend();
-        await Task.WhenAny(exited, Task.Delay(TimeSpan.FromSeconds(2)));
+        await exited.EndsWithinAsync(TimeSpan.FromSeconds(2));
         membership.Resume();
         await exited;
 

@@ -24,7 +24,7 @@ public sealed class PackageSourceTests : IDisposable
         var config = Guide.CodeIn("xml").Single();
         Write("service/nuget.config", config.Replace("https://api.nuget.org/v3/index.json", Cache, StringComparison.Ordinal));
         Write("service/YourService/YourService.csproj", """
-            <Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup></Project>
+            <Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup></Project>
             """);
         var commands = Guide.CodeIn("sh").Single(block => block.Contains("dotnet pack", StringComparison.Ordinal))
             .Replace("path/to/your/repository", PathOf("service"), StringComparison.Ordinal)

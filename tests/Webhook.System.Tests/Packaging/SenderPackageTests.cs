@@ -10,8 +10,8 @@ public sealed class SenderPackageTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("Webhook.Messages", "Akka.Cluster.Tools", "Microsoft.Extensions.Logging.Abstractions", "Newtonsoft.Json")]
-    [InlineData("Webhook.Outbox", "Microsoft.Extensions.Hosting.Abstractions", "Webhook.Messages")]
+    [InlineData("Webhook.Messages", "Akka.Cluster.Tools", "Newtonsoft.Json")]
+    [InlineData("Webhook.Outbox", "Webhook.Messages")]
     [Trait("Category", "Gate")]
     public async Task A_library_for_senders_packs_with_its_documentation_and_depends_on_little(string name, params string[] needed)
     {
@@ -20,19 +20,16 @@ public sealed class SenderPackageTests : IDisposable
         Assert.True(code == 0, output + error);
         Assert.DoesNotContain("warn", output + error, StringComparison.OrdinalIgnoreCase);
         using var symbols = ZipFile.OpenRead(Assert.Single(Directory.GetFiles(_folder.Path, $"{name}.*.snupkg")));
-        Assert.NotNull(symbols.GetEntry($"lib/net10.0/{name}.pdb"));
+        Assert.NotNull(symbols.GetEntry($"lib/net11.0/{name}.pdb"));
         using var package = ZipFile.OpenRead(Assert.Single(Directory.GetFiles(_folder.Path, $"{name}.*.nupkg")));
         Assert.Equal(
-            [$"lib/net10.0/{name}.dll", $"lib/net10.0/{name}.xml"],
+            [$"lib/net11.0/{name}.dll", $"lib/net11.0/{name}.xml"],
             package.Entries.Select(e => e.FullName).Where(n => n.StartsWith("lib/", StringComparison.Ordinal)).Order());
 
         using var stream = package.GetEntry($"{name}.nuspec")!.Open();
         var metadata = XDocument.Load(stream).Root!.Elements().Single();
         var dependencies = metadata.Descendants().Where(e => e.Name.LocalName == "dependency").ToList();
         Assert.Equal(needed, dependencies.Select(d => d.Attribute("id")!.Value).Order());
-        Assert.All(
-            dependencies.Where(d => d.Attribute("id")!.Value.StartsWith("Microsoft.Extensions.", StringComparison.Ordinal)),
-            d => Assert.Equal("10.0.0", d.Attribute("version")!.Value));
 
         var fields = metadata.Elements().ToDictionary(e => e.Name.LocalName, e => e.Value);
         Assert.NotEmpty(fields["description"]);

@@ -10,11 +10,13 @@ namespace Webhook.Tests.Released;
 /// <summary>Builds programs of released versions on first use, and keeps them for all checkouts.</summary>
 internal static class BuildCache
 {
-    /// <summary>Builds only what is needed to run. Warnings of newer tools about old code are ignored.</summary>
+    /// <summary>
+    /// Builds only what is needed to run. Warnings of newer tools about old code are ignored, and a newer .NET may run it.
+    /// </summary>
     private const string Properties =
         "Configuration=Release;UseAppHost=false;DebugType=none;EmbedAllSources=false;GenerateDocumentationFile=false;"
         + "ProduceReferenceAssembly=false;CompressionEnabled=false;RunAnalyzers=false;NuGetAudit=false;"
-        + "TreatWarningsAsErrors=false";
+        + "TreatWarningsAsErrors=false;RollForward=Major";
 
     private const string WorkPrefix = "building-";
 

@@ -1,5 +1,6 @@
 using Akka;
 using Akka.Actor;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Clustering;
 
@@ -41,7 +42,7 @@ internal static class ExitRules
             await actor.WatchAsync();
             return actor;
         }));
-        await Task.WhenAny(Task.Delay(StopGracePeriod), system.WhenTerminated);
+        await system.WhenTerminated.EndsWithinAsync(StopGracePeriod);
         if (shutdown.ShutdownReason is null && !system.WhenTerminated.IsCompleted)
         {
             await shutdown.Run(new StoppedActorReason(stopped.Path.ToStringWithoutAddress()));

@@ -5,6 +5,7 @@ using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
@@ -148,7 +149,7 @@ public sealed partial class BulkDialog
         var operation = Operation.Bulk with { Name = $"{Action.Name} all", Detail = FilterText };
         var running = Runner.RunAsync(
             Caller, operation, OperationTarget.None, () => RunToEndAsync(run, stop.Token), done => Describe(operation, done));
-        while (await Task.WhenAny(running, Task.Delay(RenderInterval)) != running)
+        while (!await running.EndsWithinAsync(RenderInterval))
         {
             StateHasChanged();
         }

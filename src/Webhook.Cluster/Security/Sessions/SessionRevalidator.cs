@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Components.Authorization;
 using Microsoft.AspNetCore.Components.Server;
@@ -8,6 +9,7 @@ namespace Webhook.Cluster.Security;
 /// Revalidates the sessions of an open Blazor page, which makes no HTTP requests that would detect an ended session. A session
 /// that cannot be checked stays in the authentication state, so that the page keeps its open forms, but operations refuse it.
 /// </summary>
+[SuppressMessage("Usage", "BL0013", Justification = "This is the provider itself, and it reads the current state each time.")]
 internal sealed class SessionRevalidator(SessionValidator sessions, ILoggerFactory logs)
     : RevalidatingServerAuthenticationStateProvider(logs)
 {

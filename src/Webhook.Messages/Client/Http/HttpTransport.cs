@@ -142,7 +142,7 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
                 }
                 else if (!batch.IsFull)
                 {
-                    await Task.WhenAny(request, Task.Delay(delay)).ConfigureAwait(false);
+                    await request.EndsWithinAsync(delay).ConfigureAwait(false);
                 }
             }
         }

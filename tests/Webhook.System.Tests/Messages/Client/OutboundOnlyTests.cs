@@ -8,7 +8,7 @@ namespace Webhook.Tests.Messages;
 public sealed class OutboundOnlyTests(KeyedNode keyed) : IClassFixture<KeyedNode>
 {
     private const string RuntimeConfig = """
-        { "runtimeOptions": { "framework": { "name": "Microsoft.AspNetCore.App", "version": "10.0.0" }, "configProperties": { "System.Globalization.Invariant": true } } }
+        { "runtimeOptions": { "framework": { "name": "Microsoft.AspNetCore.App", "version": "11.0.0" }, "configProperties": { "System.Globalization.Invariant": true } } }
         """;
 
     [Fact]

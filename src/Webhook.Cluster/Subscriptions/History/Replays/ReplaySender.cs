@@ -4,6 +4,7 @@ using Webhook.Cluster.Clustering;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
@@ -156,7 +157,7 @@ internal sealed class ReplaySender(
         var asks = commands.Select(c => client.AskAsync(c, CancellationToken.None, IsRange ? BackgroundTimeout : null)).ToArray();
         var all = Task.WhenAll(asks);
         var isOvertaken = false;
-        while (IsRange && await Task.WhenAny(all, Task.Delay(LossCheckInterval)) != all)
+        while (IsRange && !await all.EndsWithinAsync(LossCheckInterval))
         {
             if (isOvertaken)
             {

@@ -5,6 +5,7 @@ using Akka.Cluster;
 using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.History;
@@ -140,7 +141,7 @@ public sealed class ReplayTracker(ReplayTable table, SubscriptionClient client, 
     /// <summary>Stores the progress until <paramref name="work"/> has ended.</summary>
     internal async Task FollowAsync(StoredReplay replay, ReplayProgress progress, Task work)
     {
-        while (await Task.WhenAny(work, Task.Delay(SaveInterval)) != work)
+        while (!await work.EndsWithinAsync(SaveInterval))
         {
             var current = replay.With(progress);
             if (current != replay || clock.GetUtcNow().UtcTicks - replay.UpdatedAt > IdleSaveInterval.Ticks)

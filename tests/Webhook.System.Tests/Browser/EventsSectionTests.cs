@@ -381,7 +381,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
     [Fact]
     public async Task An_event_that_was_rejected_during_a_cancellation_shows_that_it_was_accepted_later()
     {
-        const string id = "returning-1";
+        const string id = "accepted-later-1";
         await Customers.CreateAsync(id, Endpoint.Url);
         (await Cluster.Nodes[0].Api.DeleteAsync($"/v1/subscriptions/{id}")).EnsureSuccessStatusCode();
         await Assert.ThrowsAsync<HttpRequestException>(() => Customers.SendAsync(id, "lesson-1"));

@@ -103,8 +103,12 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
     }
 
     public static string DescribeUnreachable(ParseResult parsed, Exception e) =>
-        $"Cannot reach {parsed.GetValue(CommandLine.Url)}: {(e.InnerException as AuthenticationException ?? e).Message} "
+        $"Cannot reach {parsed.GetValue(CommandLine.Url)}: {DescribeCause(e)} "
         + "Check that a node is running there, or specify one with --url.";
+
+    /// <summary>Only the innermost exception says why a TLS handshake failed.</summary>
+    public static string DescribeCause(Exception e) =>
+        (e.InnerException is AuthenticationException ? e.GetBaseException() : e).Message;
 
     public Task<JsonElement> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
 

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Net;
-using System.Security.Authentication;
 using System.Text;
 
 namespace Webhook.Cli;
@@ -80,7 +79,7 @@ internal static class HealthCommand
         {
             var reason = e is TaskCanceledException
                 ? $"no response within {Timeout.TotalSeconds} seconds"
-                : (e.InnerException as AuthenticationException ?? e).Message.TrimEnd('.');
+                : ApiConnection.DescribeCause(e).TrimEnd('.');
             return Fail($"Cannot reach {shown}: {reason}. Check that a node is running there, or specify one with --url.");
         }
     }

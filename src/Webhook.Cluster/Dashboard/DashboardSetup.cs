@@ -87,7 +87,12 @@ internal static class DashboardSetup
         CustomerLinkEndpoints.Map(app);
         StatementDownload.Map(app);
         app.MapRazorComponents<App>()
-            .AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null)
+            .AddInteractiveServerRenderMode(server =>
+            {
+                server.ContentSecurityFrameAncestorsPolicy = null;
+                // An open page keeps its own sessions. A refresh would give it those of the cookie, which all tabs share.
+                server.ConfigureConnection = connection => connection.EnableAuthenticationRefresh = false;
+            })
             .WithMetadata(PageMetadata.Instance)
             .RequireAuthorization(Policies.ViewOwn);
     }

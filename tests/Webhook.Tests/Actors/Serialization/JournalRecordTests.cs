@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using CsCheck;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
@@ -428,6 +429,46 @@ public sealed class JournalRecordTests
         Assert.Equal(manifest, JournalRecords.Table.ManifestOf(snapshot));
         var read = (SubscriptionSnapshot)JournalRecords.Table.Read(JournalRecords.Table.Write(snapshot), manifest);
         Assert.Equal(late, read.State.LateRetries);
+    }
+
+    /// <summary>A failover's repair restores a snapshot, so it would lose a dropped field and report no loss.</summary>
+    [Fact]
+    public void A_snapshot_keeps_every_field_of_the_state()
+    {
+        var state = Full() with
+        {
+            LastNumber = 11,
+            CreationRecord = 2,
+            ErasureRecord = 6,
+            FollowUps = [new RecordRange(4, 6)],
+            FollowUpsFrom = 3,
+            Removals = [new Removal(9, new StoredPayload("event-0", 5))],
+            RestoredNumber = 10,
+            IsCancelled = true,
+            CancelledAt = At.AddHours(1),
+            IsPaused = true,
+            PausedAt = At.AddHours(2),
+            IsSuspended = true,
+            LateRetries = new LateRetries(At, new Backoff(At, At.AddHours(3))),
+            Delivered = 12,
+            Filtered = 13,
+            FilterResults = new FilterResults { LeftOut = 13, LeftOutSince = At },
+            DeliveredAt = At.AddHours(4),
+            FailingSince = At.AddHours(5),
+            Outages = new OutageHistory([], new OpenOutage(At, ReachedRetry: true, Suspended: false, "Connection refused.")),
+            Notifications = new OperatorNotifications([Told], new Outage(At, 2), 10_000, At),
+        };
+        var (table, snapshot) = (JournalRecords.Table, new SubscriptionSnapshot(state, []));
+
+        var read = ((SubscriptionSnapshot)table.Read(table.Write(snapshot), table.ManifestOf(snapshot))).State;
+
+        Assert.All(typeof(SubscriptionState).GetProperties().Where(property => property.CanWrite), property =>
+        {
+            var written = JsonSerializer.Serialize(property.GetValue(state));
+            var initial = JsonSerializer.Serialize(property.GetValue(SubscriptionState.Initial));
+            Assert.True(written != initial, $"Give {property.Name} a value in this test's state.");
+            Assert.Equal(written, JsonSerializer.Serialize(property.GetValue(read)));
+        });
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Security;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -13,8 +14,11 @@ namespace Webhook.Cluster.Subscriptions;
 /// and otherwise with the request's origin.
 /// </summary>
 public sealed class LinkIssuer(
-    SubscriptionClient client, CustomerLinks links, LinkRevocations revocations, TimeProvider clock, string? publicUrl)
+    SubscriptionClient client, CustomerLinks links, LinkRevocations revocations, RepairBarrier repair, TimeProvider clock,
+    string? publicUrl)
 {
+    private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
+
     private static readonly CommandRejected DatabaseUnavailable = new(
         CommandError.Unavailable, null, "The database is unavailable. Retry shortly.");
 
@@ -49,7 +53,7 @@ public sealed class LinkIssuer(
                 {
                     await revocations.RecordInvitationAsync(id, cancellation);
                     return links.EncryptInvitation(
-                        new Invitation(id, issuedBy, await revocations.ReadAsync(id)) { ValidFor = validFor }, until);
+                        new Invitation(id, issuedBy, await ReadRevocationsAsync(id)) { ValidFor = validFor }, until);
                 }),
             { Rejection: { } rejected } => rejected,
             { Value.Phase: Phase.Cancelled } => new CommandRejected(
@@ -90,8 +94,18 @@ public sealed class LinkIssuer(
     private Task<Result<IssuedLink>> CreateLinkAsync(
         SubscriptionView view, string? contact, TimeSpan validFor, string issuedBy, string requestOrigin) =>
         CreateAsync(CustomerLinks.Page, clock.GetUtcNow() + validFor, requestOrigin, async until => links.Encrypt(
-            new CustomerLink(view.Id, view.Generation, issuedBy, await revocations.ReadAsync(view.Id)) { Contact = contact },
+            new CustomerLink(view.Id, view.Generation, issuedBy, await ReadRevocationsAsync(view.Id)) { Contact = contact },
             until));
+
+    /// <summary>
+    /// An earlier revocation that is repeated after a failover would end the new link too. If the repair takes too long, a link
+    /// that may end is better than none.
+    /// </summary>
+    private async Task<int> ReadRevocationsAsync(string id)
+    {
+        await repair.WaitAsync(RepairTimeout, CancellationToken.None);
+        return await revocations.ReadAsync(id);
+    }
 
     private async Task<Result<IssuedLink>> CreateAsync(
         string page, DateTimeOffset until, string requestOrigin, Func<DateTimeOffset, Task<string>> createToken)

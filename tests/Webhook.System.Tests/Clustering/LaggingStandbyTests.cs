@@ -123,6 +123,33 @@ public sealed class LaggingStandbyTests : IAsyncLifetime, IDisposable
         Assert.DoesNotContain("is repaired", Log, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task An_erasure_right_after_the_failover_finds_the_events_that_the_repair_brings_back()
+    {
+        var database = await StartAsync(DatabaseProvider.PostgreSql, ["--Webhook:Cluster:PassivateAfter=00:00:02"]);
+        var failOver = await database.FallBehindAsync();
+        var lesson = new
+        {
+            user = new { id = ErasedLearner, name = "" },
+            lesson = new { id = 1, title = "T" },
+            completed_at = "2026-03-01T09:30:00Z",
+        };
+        foreach (var id in Customers)
+        {
+            await Node.PutSubscriptionAsync(id, new { callback_url = _endpoint.UrlOf(id), pause = true });
+            var events = new[] { new { subscription = id, event_id = id, payload = lesson } };
+            await CallAsync(HttpMethod.Post, "events", new { events });
+            await AwaitStatementAsync(id, $"{id} undelivered");
+        }
+
+        await Eventually.TrueAsync(async () => await CountActorsAsync() == 0, () => "passivation", Timeout);
+        await failOver();
+
+        Assert.Equal(Customers.Order(), (await ScanAsync("erasures")).Order());
+        await AwaitLogAsync("is repaired");
+        Assert.Empty(await ScanAsync("learners/search"));
+    }
+
     private static string ReadLog(NodeProcess node)
     {
         using var log = new StreamReader(File.Open(node.Setup.LogFile!, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));

@@ -12,6 +12,8 @@ using Webhook.Cluster.Repair;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Cluster.Subscriptions.Learners;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
@@ -27,7 +29,7 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
 
     private static readonly byte[] Payload = LessonPayload.Render(Lessons.Sample(Id, "lesson"));
     private static readonly string Learner = JsonSerializer.Serialize(
-        new { id = Webhook.Domain.EventFields.FromPayload(Payload).UserId });
+        new { id = EventFields.FromPayload(Payload).UserId });
 
     private readonly TempFolder _folder = new();
     private readonly SqliteConnection _standby = new("Data Source=:memory:");
@@ -90,6 +92,51 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
         await new LinkRevocations(Get<Database>(), TimeProvider.System, Changes.NeverRepeated()).RevokeAsync(Id, default);
         await RepeatAsync();
         Assert.False(await OpensAsync(replacement));
+    }
+
+    [Fact]
+    public async Task A_link_that_is_issued_before_a_revocation_is_repeated_keeps_working()
+    {
+        await DisconnectStandbyAsync();
+        await _node.OkAsync(HttpMethod.Delete, $"{Path}/links");
+        await CreateLinkAsync();
+        var round = Get<RepairRounds>().Current;
+        await RestoreStandbyAsync();
+        Get<DatabaseLosses>().Suspect();
+
+        var link = await CreateLinkAsync();
+
+        await AwaitRepeatAsync(round);
+        Assert.True(await OpensAsync(link));
+    }
+
+    [Fact]
+    public async Task An_erasure_is_refused_until_the_repair_has_finished()
+    {
+        await SendAsync("delivered");
+        await AwaitDeliveriesAsync(1);
+        var stuck = Get<RepairRounds>().TrackState(Get<RepairRounds>().Current);
+        Get<DatabaseLosses>().Suspect();
+
+        var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/erasures", Learner);
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, status);
+        Assert.Contains("failover", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        stuck.Release();
+        Assert.Equal(1, (await _node.OkAsync(HttpMethod.Post, "/v1/erasures", Learner)).GetProperty("events").GetArrayLength());
+    }
+
+    [Fact]
+    public async Task An_erasure_that_a_failover_overtakes_reports_no_success()
+    {
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        await SendAsync("queued");
+        var learner = new LearnerKey(Email: null, EventFields.FromPayload(Payload).UserId);
+
+        var result = await Get<LearnerErasure>().RunAsync(
+            learner, null, null, isDryRun: false, _ => Task.Run(Get<DatabaseLosses>().Suspect), default);
+
+        Assert.Equal(CommandError.Unavailable, result.Rejection?.Reason);
     }
 
     [Fact]
@@ -232,11 +279,16 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
 
     private async Task FailOverAsync()
     {
-        await AwaitHeartbeatAsync();
         var round = Get<RepairRounds>().Current;
+        await RestoreStandbyAsync();
+        await AwaitRepeatAsync(round);
+    }
+
+    private async Task RestoreStandbyAsync()
+    {
+        await AwaitHeartbeatAsync();
         await using var primary = await OpenPrimaryAsync();
         await Eventually.TrueAsync(TryRestore, "the file is not locked");
-        await AwaitRepeatAsync(round);
 
         bool TryRestore() => Record.Exception(() => _standby.BackupDatabase(primary)) is null;
     }

@@ -1,4 +1,3 @@
-using Akka.Actor;
 using Webhook.Cluster.Repair;
 using Webhook.Cluster.Sweeps;
 
@@ -6,8 +5,8 @@ namespace Webhook.Cluster.Clustering;
 
 /// <summary>Asks all members about each loss that this node has found, until they have finished, and logs the result.</summary>
 internal sealed partial class LossAssessor(
-    DatabaseLosses losses, RepairRounds rounds, HeartbeatEvidence evidence, PeerTracker tracker, NodeState self,
-    ActorSystem system, TimeProvider clock, ILogger<LossAssessor> log) : SweepService(Interval, clock)
+    DatabaseLosses losses, RepairRounds rounds, HeartbeatEvidence evidence, ClusterReports reports, TimeProvider clock,
+    ILogger<LossAssessor> log) : SweepService(Interval, clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -34,7 +33,7 @@ internal sealed partial class LossAssessor(
 
         if (_reference.Round == rounds.Current && _reference.Heartbeat is { } reference)
         {
-            var members = await AskMembersAsync(cancellationToken);
+            var members = await reports.AskMembersAsync(cancellationToken);
             open.ForEach(loss => Update(loss, LossRules.Assess(loss, reference, members)));
         }
         else
@@ -49,14 +48,6 @@ internal sealed partial class LossAssessor(
             _hasLoggedStuck = true;
             Log(stuck);
         }
-    }
-
-    private async Task<IReadOnlyList<(MemberId Id, NodeReport? Report)>> AskMembersAsync(CancellationToken cancellationToken)
-    {
-        var peers = await Task.WhenAll(tracker.History.Current.Select(
-            async peer => (peer, await ClusterReports.AskAsync(system, peer.Address, cancellationToken))));
-        // This node's report comes last, so that it names a member that was removed meanwhile.
-        return [.. peers, (MemberId.From(Akka.Cluster.Cluster.Get(system).SelfUniqueAddress), self.Report())];
     }
 
     private void Update(LossResult former, LossResult result)

@@ -74,9 +74,9 @@ internal static class LossRules
         const string Repaired =
             "The nodes have restored all changes and undelivered events, but not the period's history. Its rejections are no "
             + "longer listed, so a subscription can look healthy although an event was rejected. Outboxes still have those "
-            + "events, in the rows of lesson_outbox that have a reason. The period's deliveries can be missing or unknown in "
-            + "statements and searches, and customers can receive those events again. See WebhookDatabaseLossRepaired in "
-            + "docs/monitoring.md.";
+            + "events, in the rows of lesson_outbox that have a reason. Rejections that were marked as resolved in the period "
+            + "are unresolved again. The period's deliveries can be missing or unknown in statements and searches, and customers "
+            + "can receive those events again. See WebhookDatabaseLossRepaired in docs/monitoring.md.";
         const string Manual = "See WebhookDatabaseLostRecords in docs/monitoring.md.";
         var nodes = loss.Nodes.Count == 0 ? "all nodes" : string.Join(", ", loss.Nodes);
         var changes =

@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>Collects a <see cref="NodeReport"/> from every member.</summary>
-internal sealed class ClusterReports(ActorSystem system, NodeState self)
+internal sealed class ClusterReports(ActorSystem system, NodeState self, PeerTracker tracker)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
@@ -22,6 +22,15 @@ internal sealed class ClusterReports(ActorSystem system, NodeState self)
         var reports = await Task.WhenAll(
             peers.Select(async peer => (Address: $"{peer}", Report: await AskAsync(system, $"{peer}", CancellationToken.None))));
         return reports.Where(r => r.Report is not null).DistinctBy(r => r.Address).ToDictionary(r => r.Address, r => r.Report!);
+    }
+
+    /// <summary>Returns every member that has not been removed, with its report; null if it did not reply.</summary>
+    public async Task<IReadOnlyList<(MemberId Id, NodeReport? Report)>> AskMembersAsync(CancellationToken cancellation)
+    {
+        var peers = await Task.WhenAll(
+            tracker.History.Current.Select(async peer => (peer, await AskAsync(system, peer.Address, cancellation))));
+        // This node's report comes last, so that it names a member that was removed meanwhile.
+        return [.. peers, (MemberId.From(Akka.Cluster.Cluster.Get(system).SelfUniqueAddress), self.Report())];
     }
 
     private async Task<NodeReport?> AskAsync(MemberView member, string here, CancellationToken cancellation)

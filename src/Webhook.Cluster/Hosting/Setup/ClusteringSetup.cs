@@ -48,6 +48,9 @@ internal static class ClusteringSetup
             .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
                 s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
             .AddSingleton<ClusterReports>()
+            .AddSingleton(s => new RepairBarrier(
+                s.GetRequiredService<Database>(), s.GetRequiredService<RepairRounds>(),
+                cancellation => s.GetRequiredService<ClusterReports>().AskMembersAsync(cancellation)))
             .AddSingleton<ReportCoverage>()
             .AddSingleton(s =>
             {

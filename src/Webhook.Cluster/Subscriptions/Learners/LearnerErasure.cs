@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using Akka.Actor;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
+using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
@@ -23,12 +24,20 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// </remarks>
 internal sealed class LearnerErasure(
     JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, ActorSystem system,
-    SubscriptionClient client, Database database, RecentErasures recent, TimeSpan? timeLimit = null, int maxWaits = 15)
+    SubscriptionClient client, Database database, RecentErasures recent, RepairBarrier repair, TimeSpan? timeLimit = null,
+    int maxWaits = 15)
 {
     /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int EraseBatchSize = 1_000;
 
     private static readonly TimeSpan MinDeletionTimeout = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly CommandRejected NotRepaired = new(
+        CommandError.Unavailable, null,
+        "The erasure is incomplete, because a node may still restore events that a database failover has lost. Retry shortly. "
+            + "If this persists, check that every member is ready.");
 
     private static readonly CommandRejected NotWiped = new(
         CommandError.Unavailable, null,
@@ -62,6 +71,20 @@ internal sealed class LearnerErasure(
                 $"Nothing was erased, because {node.Host}:{node.Port} did not store its latest rejections. Retry shortly.");
         }
 
+        // The search reads the journal, so it would miss the events that a repair has yet to bring back.
+        if (await repair.WaitAsync(RepairTimeout, cancellation) is not { } repaired)
+        {
+            return NotRepaired;
+        }
+
+        var page = await ErasePageAsync(learner, subscriptionId, after, isDryRun, audit, startedAt, cancellation);
+        return await repair.HasFailedOverAsync(repaired, cancellation) ? NotRepaired : page;
+    }
+
+    private async Task<Result<Erasure>> ErasePageAsync(
+        LearnerKey learner, string? subscriptionId, ScanPosition? after, bool isDryRun, Func<ErasedBacklog, Task> audit,
+        long startedAt, CancellationToken cancellation)
+    {
         var events = after is null ? await EraseRejectionsAsync(learner, subscriptionId, isDryRun, cancellation) : [];
         var unanswered = new HashSet<string>(StringComparer.Ordinal);
         var position = after ?? new ScanPosition("", 0);

@@ -308,6 +308,7 @@ internal sealed class BenchCluster : IAsyncDisposable
         {
             Database = database,
             LogLevel = "Warning",
+            OperatorKey = scenario.OperatorKey,
             Environment = environment,
             Settings = [.. scenario.NodeSettings, .. settings.Settings],
         }).Select(AddLinks).ToList();

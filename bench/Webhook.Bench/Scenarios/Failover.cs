@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using System.Text.Json;
 using Spectre.Console;
 using Webhook.Bench.Commands;
@@ -87,6 +88,9 @@ internal sealed class Failover : Scenario
 
     public override IReadOnlyList<string> NodeSettings => [$"--Webhook:Delivery:Interval={PendingRetries.Interval:c}"];
 
+    /// <summary>A node without API keys refuses requests through a proxy.</summary>
+    public override string OperatorKey { get; } = RandomNumberGenerator.GetHexString(40);
+
     public override bool NeedsServerPair => true;
 
     public override Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
@@ -107,7 +111,8 @@ internal sealed class Failover : Scenario
             List<SteadySender> senders =
             [
                 .. cluster.Nodes.Select(node => new SteadySender(new LessonEventSenderOptions { ContactPoints = [node.ContactPoint] })),
-                .. balancer.Urls.Select(url => new SteadySender(new LessonEventSenderOptions { Url = url.AbsoluteUri })),
+                .. balancer.Urls.Select(url =>
+                    new SteadySender(new LessonEventSenderOptions { Url = url.AbsoluteUri, ApiKey = OperatorKey })),
             ];
             try
             {

@@ -28,6 +28,9 @@ internal abstract class Scenario
 
     public virtual IReadOnlyDictionary<string, string> NodeEnvironment => new Dictionary<string, string>();
 
+    /// <summary>The nodes' API key; null for none.</summary>
+    public virtual string? OperatorKey => null;
+
     /// <summary>Whether the run starts with one node, and <c>--nodes</c> is the size that the cluster grows to.</summary>
     public virtual bool AddsNodes => false;
 

@@ -61,6 +61,9 @@ internal static class SenderCommand
         return command;
     }
 
+    /// <summary>Whether the event with this number is typed, if its sender has <see cref="SentTypes.All"/>.</summary>
+    public static bool MayBeTyped(long number) => number % 3 == 1;
+
     private static async Task<int> RunAsync(
         LessonEventSenderOptions cluster, string[] subscriptions, string folder, TimeSpan every, SentTypes types)
     {
@@ -125,7 +128,7 @@ internal static class SenderCommand
     {
         var eventId = LedgerEntry.IdOf(number);
         var now = DateTimeOffset.UtcNow;
-        if (types == SentTypes.All && number % 3 == 1)
+        if (types == SentTypes.All && MayBeTyped(number))
         {
             var typed = PostIntegrityCheck.CreateTyped(subscription, eventId, PostIntegrityCheck.SelectedType, now);
             await outbox.AddEventAsync(typed, transaction);

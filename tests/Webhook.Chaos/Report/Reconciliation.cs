@@ -25,7 +25,7 @@ internal static class Reconciliation
         var maybeRecovered = evidence.Ledger
             .Where(e => Behaviours.IsBusy(e.Subscription) || evidence.ResentFromMemory.Contains(e.Subscription))
             .Where(e => e.Accepted && evidence.Faults.Any(f => FailoverRules.IsInLostPeriod(f, e)))
-            .Concat(fromEmptyDatabase).Select(KeyOf);
+            .Concat(fromEmptyDatabase).Concat(FindRejectedUnsent(evidence.Ledger, fromEmptyDatabase)).Select(KeyOf);
         var duplicates = Duplicates.Find(evidence);
         var lateness = Lateness.Measure(evidence);
         var missing = committed.Union(accepted).Except(rejected).Except(delivered.Keys).Except(queued).Except(rightlyParked).ToList();
@@ -80,6 +80,16 @@ internal static class Reconciliation
             .Where(ofEvent => ofEvent.Skip(1).Any(e => e.Result == "Accepted" && delivered.GetValueOrDefault(ofEvent.Key) >= e.At - e.Waited))
             .Select(ofEvent => ofEvent.Key),
     ];
+
+    /// <summary>An outbox applies a typed row's rejection to those that it had read with it, without sending them.</summary>
+    private static IEnumerable<LedgerEntry> FindRejectedUnsent(IEnumerable<LedgerEntry> ledger, List<LedgerEntry> rejections)
+    {
+        var typed = rejections.Where(IsTyped).ToLookup(e => e.Subscription);
+        return ledger.Where(e => e.Result == LedgerEntry.Committed && IsTyped(e) && typed[e.Subscription]
+            .Any(rejection => e.At <= rejection.At && LedgerEntry.NumberOf(e.EventId) > LedgerEntry.NumberOf(rejection.EventId)));
+
+        static bool IsTyped(LedgerEntry entry) => SenderCommand.MayBeTyped(LedgerEntry.NumberOf(entry.EventId));
+    }
 
     /// <summary>Order does not apply to failed or refused events, to the probes that follow them, or to recovered events.</summary>
     private static List<EventKey> FindOutOfOrder(Evidence evidence, IEnumerable<EventKey> recovered)

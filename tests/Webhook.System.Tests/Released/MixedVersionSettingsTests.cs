@@ -103,6 +103,24 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
         }
     }
 
+    [Fact]
+    public async Task A_member_of_the_previous_release_does_not_hold_up_an_erasure()
+    {
+        var database = await postgres.NewDatabaseAsync();
+        var first = new NodeSetup { Database = database, Program = await ReleasedNode.GetProgramAsync() };
+        using var old = new NodeProcess(first with { SeedNodes = [first.ContactPoint] });
+        await old.StartAsync();
+        (await PutAsync(old, "", new { callback_url = Url, pause = true })).EnsureSuccessStatusCode();
+        await old.HandOverUntilAcceptedAsync("a", "queued");
+        await using var current = new LocalNode(new NodeSetup { Database = database, SeedNodes = [first.ContactPoint] });
+        await current.StartAsync();
+
+        using var response = await current.Api.PostAsJsonAsync("/v1/erasures", new { id = "1" });
+
+        var erasure = await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonElement>();
+        Assert.Equal("queued", Assert.Single(erasure.GetProperty("events").EnumerateArray()).GetProperty("event_id").GetString());
+    }
+
     private static async Task<Secret> RotateAsync(INode node, string route)
     {
         using var response = await node.Api.PostAsJsonAsync($"/v1/subscriptions/a/{route}", new { });

@@ -5,10 +5,11 @@
     const place = [...document.querySelectorAll(`#${formId} :is(.mud-input-control, .mud-alert[tabindex])`)]
       .find(element => element.textContent.includes(text));
     place?.closest('details')?.setAttribute('open', '');
-    if (isTyping()) return !!place;
-    (place?.querySelector('input, textarea') ?? place)?.focus({ preventScroll: true });
-    place?.scrollIntoView({ block: 'center' });
-    return !!place;
+    if (!place || (isTyping() && !place.contains(document.activeElement))) return !!place;
+    (place.querySelector('input, textarea') ?? place).focus({ preventScroll: true });
+    // The footer's message can arrive together with this call, and its observer would then scroll last.
+    queueMicrotask(() => place.scrollIntoView({ block: 'center' }));
+    return true;
   };
 
   const warnings = document.getElementsByClassName('conflicts');

@@ -46,6 +46,33 @@ public sealed class LowVisionTests(DashboardCluster cluster, Chromium chromium) 
         await Expect(Window.Labelled("Callback URL")).ToBeInViewportAsync(new() { Ratio = 0.99f });
     }
 
+    /// <summary>On a busy node, the footer's message and the call to show the field can arrive in one WebSocket frame.</summary>
+    [Theory]
+    [InlineData("together", "message.parentNode.insertBefore(message, message.nextSibling)")]
+    [InlineData("typing", "document.querySelector('.mud-dialog input[type=url]').focus({ preventScroll: true })")]
+    public async Task At_400_percent_zoom_the_footers_message_leaves_the_marked_field_in_view(string name, string justBefore)
+    {
+        await Window.Page.SetViewportSizeAsync(BrowserWindow.ZoomedWidth, BrowserWindow.ZoomedHeight);
+        await OpenPortalAsync($"vision-error-{name}");
+        await Window.OpenDialogAsync("Settings");
+        await Window.Labelled("Callback URL").FillAsync("wrong");
+        await Window.Page.EvaluateAsync($$"""
+            () => {
+              const original = window.focusError;
+              window.focusError = (...parameters) => {
+                const message = document.querySelector('.mud-dialog-actions > .mud-alert');
+                {{justBefore}};
+                return original(...parameters);
+              };
+            }
+            """);
+
+        await Window.By(AriaRole.Button, "Save").ClickAsync();
+
+        await Window.Text("Not saved.").WaitForAsync();
+        await Expect(Window.Labelled("Callback URL")).ToBeInViewportAsync(new() { Ratio = 0.99f });
+    }
+
     [Fact]
     public async Task At_400_percent_zoom_a_warning_in_the_footer_is_scrolled_into_view()
     {

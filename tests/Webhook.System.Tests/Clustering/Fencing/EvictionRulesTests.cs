@@ -290,6 +290,8 @@ public sealed class EvictionRulesTests
     private static void InjectAnyFaults(SimulatedCluster cluster, Random random)
     {
         cluster.Latency = random.Next(4);
+        // With fast marks, a heartbeat too rarely commits between the decision to evict and its mark.
+        cluster.MarkDelay = Between(random, 0, 4);
         for (var i = 0; i < 5; i++)
         {
             var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];

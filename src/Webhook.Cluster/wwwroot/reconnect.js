@@ -69,23 +69,29 @@
     }
   };
 
+  // Gives null while the node is unavailable.
+  const askNode = () =>
+    fetch(location.href, { method: 'HEAD', redirect: 'manual', signal: AbortSignal.timeout(10000) }).catch(() => null);
+
   // Blazor takes a refused session for an unavailable node, and would keep the page's data on screen for minutes.
-  const isRefused = async () => {
-    try {
-      const response = await fetch(location.href, { method: 'HEAD', redirect: 'manual', signal: AbortSignal.timeout(10000) });
-      return response.type === 'opaqueredirect' || response.status === 403;
-    } catch {
-      // The node is still unavailable.
-      return false;
-    }
+  const isRefusal = response => response?.type === 'opaqueredirect' || response?.status === 403;
+
+  // If an attempt fails on a connection that stays open, Blazor takes the next one for a success, and stops without an event.
+  // Otherwise it reports every second of its waits, so 30 s of silence next to a working node mean that it has stopped.
+  const maxSilentChecks = 15;
+  let silentChecks = 0;
+
+  const watch = async () => {
+    const response = notice.open ? await askNode() : null;
+    const isTrying = !notice.matches('.components-reconnect-failed, [data-ended]');
+    silentChecks = response?.ok && isTrying ? silentChecks + 1 : 0;
+    if (isRefusal(response) || silentChecks > maxSilentChecks) giveUp();
+    else setTimeout(watch, 2000);
   };
-  const watchSession = async () => {
-    if (notice.open && await isRefused()) giveUp();
-    else setTimeout(watchSession, 2000);
-  };
-  watchSession();
+  watch();
 
   notice.addEventListener('components-reconnect-state-changed', ({ detail: { state } }) => {
+    silentChecks = 0;
     if (state === 'show') show(!isTyping());
     else if (state === 'failed') show(true);
     else if (state === 'hide') hide();

@@ -59,10 +59,10 @@ public sealed class PageClosingTests(Chromium chromium) : IClassFixture<Chromium
         await Expect(trying.Page.Locator(MarkedPage)).ToHaveCountAsync(1);
     }
 
-    private static Task LosePollAsync(BrowserWindow window)
+    private static async Task LosePollAsync(BrowserWindow window)
     {
         var polls = 0;
-        return window.Page.RouteAsync(Transport, route =>
+        await window.Page.RouteAsync(Transport, route =>
             route.Request.Method == "GET" && Interlocked.Increment(ref polls) == 1 ? route.AbortAsync() : route.FallbackAsync());
     }
 

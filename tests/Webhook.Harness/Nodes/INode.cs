@@ -58,6 +58,13 @@ public static class NodeCalls
         }
     }
 
+    /// <summary>Whether this many nodes can be given shards. A node's region registers a moment after the node is ready.</summary>
+    public static async Task<bool> HasRegionsAsync(this INode node, int count)
+    {
+        var regions = (await node.Api.GetFromJsonAsync<JsonElement>("/v1/cluster")).GetProperty("regions");
+        return regions.ValueKind == JsonValueKind.Array && regions.GetArrayLength() == count;
+    }
+
     /// <summary>Creates or changes a subscription, and retries for a minute after a 503.</summary>
     /// <exception cref="InvalidOperationException">The node rejected the request. The message has its response.</exception>
     public static Task CreateSubscriptionAsync(

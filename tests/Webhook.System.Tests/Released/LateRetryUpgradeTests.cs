@@ -36,7 +36,9 @@ public sealed class LateRetryUpgradeTests(SharedPostgres postgres) : IClassFixtu
 
         // In the mixed cluster, new shards go to the newer node.
         await current.StartAsync();
+        await Eventually.TrueAsync(() => old.HasRegionsAsync(2), () => $"both regions:\n{current.Output}", Timeout);
         await SuspendAsync(old, "mixed");
+        Assert.Equal(second.ContactPoint, (await old.ReadSubscriptionAsync("mixed")).GetProperty("node").GetString());
         await AwaitLateRetriesAsync("mixed");
         Assert.True(HasNextAttempt(await old.ReadSubscriptionAsync("mixed")));
 

@@ -19,7 +19,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: migrate
-          image: webhook-actors:0.22.0
+          image: webhook-actors:0.23.0
           args: [database, migrate]
           securityContext:
             allowPrivilegeEscalation: false

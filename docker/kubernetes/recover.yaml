@@ -17,7 +17,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: recover
-          image: webhook-actors:0.22.0
+          image: webhook-actors:0.23.0
           args: [database, recover, --import, "-", --audit, /restore/audit.json, --erase, /restore/learners.txt]
           # "kubectl attach" passes the export, which can exceed a Secret's limit of 1 MiB.
           stdin: true

@@ -16,7 +16,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: verify
-          image: webhook-actors:0.22.0
+          image: webhook-actors:0.23.0
           args: [database, verify]
           securityContext:
             allowPrivilegeEscalation: false

@@ -98,7 +98,7 @@ spec:
             matchLabels: { app: webhook }
       containers:
         - name: node
-          image: webhook-actors:0.22.0
+          image: webhook-actors:0.23.0
           ports:
             - { name: remoting, containerPort: 4053 }
             - { name: http, containerPort: 8080 }

@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Clustering;
 public sealed class MemberVersions(IServiceProvider services)
 {
     /// <summary>The oldest version that may share a cluster with this one.</summary>
-    internal static readonly AppVersion Oldest = AppVersion.Create("0.21.0");
+    internal static readonly AppVersion Oldest = AppVersion.Create("0.22.0");
 
     internal static bool IsOutdated(AppVersion version) => version.CompareTo(Oldest) < 0;
 

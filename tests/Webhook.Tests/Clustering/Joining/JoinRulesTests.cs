@@ -9,7 +9,7 @@ public sealed class JoinRulesTests
     private static readonly MemberHeartbeat A = new("akka.tcp://webhook@a:4053", "a", SeenAt: 100_000, Recent: true);
     private static readonly MemberHeartbeat B = new("akka.tcp://webhook@b:4053", "b", SeenAt: 100_000, Recent: true);
     private static readonly NodeReport OlderReport = new(0, [], [], [], [], [], 0, 0, 0, []);
-    private static readonly NodeReport Report = OlderReport with { Version = "0.21.0", HeartbeatsCommittedFor = 60 };
+    private static readonly NodeReport Report = OlderReport with { Version = "0.22.0", HeartbeatsCommittedFor = 60 };
 
     [Fact]
     public void Node_joins_once_every_live_member_has_replied()

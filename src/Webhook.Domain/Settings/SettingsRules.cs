@@ -271,12 +271,18 @@ public static partial class SettingsRules
     internal static string DescribeLongExpression(string length) =>
         $"The expression has {length} characters; the limit is {MaxTransformationLength}.";
 
-    internal static CommandRejected? CheckEmail(string? email) =>
-        string.IsNullOrWhiteSpace(email) || EmailAddress.IsValid(email)
-            ? null
-            : Invalid(
-                "contact_email",
-                "Expected a single email address, such as webhooks@example.com, without a name or surrounding characters.");
+    internal static CommandRejected? CheckEmail(string? email)
+    {
+        if (string.IsNullOrWhiteSpace(email) || EmailAddress.IsValid(email))
+        {
+            return null;
+        }
+
+        var problem = EmailAddress.HasUnsupportedCharacters(email)
+            ? "The address has unsupported characters, such as a curly apostrophe. Type the address instead of pasting it."
+            : "Expected a single email address, such as webhooks@example.com, without a name or surrounding characters.";
+        return Invalid("contact_email", problem);
+    }
 
     private static CommandRejected? CheckOAuth(SettingsChange change, bool allowHttp)
     {

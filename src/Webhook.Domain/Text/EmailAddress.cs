@@ -1,5 +1,7 @@
 using System.Net.Mail;
 using System.Text;
+using MimeKit;
+using MimeKit.Utils;
 
 namespace Webhook.Domain;
 
@@ -12,7 +14,12 @@ public static class EmailAddress
     public static bool IsValid(string text) => Parse(text)?.Address == text && !text.Contains(' ');
 
     /// <summary>Parses <c>ann@example.com</c> or <c>Ann &lt;ann@example.com&gt;</c>. Returns null for anything else.</summary>
-    public static MailAddress? Parse(string text) =>
+    public static MailAddress? Parse(string text) => ParseSyntax(text) is { } mail && CanBeSentTo(mail.Address) ? mail : null;
+
+    /// <summary>Whether <paramref name="text"/> has the form of an address, but characters that SMTP cannot carry.</summary>
+    internal static bool HasUnsupportedCharacters(string text) => ParseSyntax(text)?.Address == text && !CanBeSentTo(text);
+
+    private static MailAddress? ParseSyntax(string text) =>
         InvisibleCharacters.Find(text, new Rune(' ')) is null
         && MailAddress.TryCreate(text, out var mail)
         && mail.Address.Length <= MaxLength
@@ -23,4 +30,9 @@ public static class EmailAddress
         && !mail.Host.EndsWith('.')
             ? mail
             : null;
+
+    /// <summary>The checks that MailKit applies before it sends an email. It throws if either fails.</summary>
+    private static bool CanBeSentTo(string address) =>
+        MailboxAddress.TryParse(address, out var mailbox)
+        && (!mailbox.IsInternational || SmtpUtf8AddressValidator.IsValid(mailbox));
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using System.Text.Json;
+using System.Text.Json.Nodes;
 using Webhook.Domain;
 
 namespace Webhook.Cli;
@@ -137,9 +137,10 @@ internal static class SubscriptionSetCommand
                 parsed,
                 async api =>
                 {
-                    if (!parsed.GetValue(isNew) && parsed.GetValue(callback) is { } url && Confirmation.IsNeeded(parsed))
+                    var url = parsed.GetValue(callback);
+                    if (!parsed.GetValue(isNew) && (url ?? oauth.token_url) is not null && Confirmation.IsNeeded(parsed))
                     {
-                        await ConfirmHostAsync(parsed, api, parsed.GetRequiredValue(id), url);
+                        await ConfirmUrlsAsync(parsed, api, parsed.GetRequiredValue(id), url, oauth.token_url);
                     }
 
                     return await api.PutAsync(
@@ -151,21 +152,21 @@ internal static class SubscriptionSetCommand
         return command;
     }
 
-    private static async Task ConfirmHostAsync(ParseResult parsed, ApiConnection api, string id, string url)
+    private static async Task ConfirmUrlsAsync(ParseResult parsed, ApiConnection api, string id, string? url, string? tokenUrl)
     {
-        JsonElement current;
+        JsonObject? current;
         try
         {
-            current = await api.GetAsync(ApiPath.ForSubscription(id));
+            current = JsonObject.Create(await api.GetAsync(ApiPath.ForSubscription(id)));
         }
         catch (ApiException e) when (e.Problem is { Kind: ApiProblem.SubscriptionNotFound })
         {
             return;
         }
 
-        if (HostChanges.Describe($"{current.GetProperty("callback_url")}", url) is { } change)
+        if (UrlChanges.Describe(current, url, tokenUrl) is { } change)
         {
-            Confirmation.Ask(parsed, $"{id} already exists. This moves its deliveries {change}.");
+            Confirmation.Ask(parsed, $"{id} already exists. This changes {change}.");
         }
     }
 

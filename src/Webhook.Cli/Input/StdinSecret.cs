@@ -8,6 +8,9 @@ internal static class StdinSecret
 {
     private const string FromInput = "-";
 
+    /// <summary>Whether this process has taken a value from standard input.</summary>
+    public static bool WasRead { get; private set; }
+
     /// <summary>
     /// Gets the value of <paramref name="option"/>, or null if it was omitted. Prints an error and returns false if the value
     /// should come from standard input and the input is empty.
@@ -59,6 +62,7 @@ internal static class StdinSecret
 
     private static bool TryTake(string? input, string option, string removalSyntax, out string? value)
     {
+        WasRead = true;
         value = InvisibleCharacters.Trim(input ?? "");
         if (value.Length > 0)
         {

@@ -81,30 +81,66 @@ public sealed class ConfirmationTests : IDisposable
     [Theory]
     [InlineData("set")]
     [InlineData("import")]
-    public async Task A_callback_URL_needs_a_yes_only_if_it_changes_the_host_of_an_existing_subscription(string verb)
+    public async Task Any_change_of_an_existing_URL_needs_a_yes(string verb)
     {
+        const string First = "https://example.com/catch/111";
+        const string Second = "https://example.com/catch/222";
         await using var node = await ApiNode.StartAsync();
-        Assert.Equal(0, (await RunAsync("", "https://example.com/hook")).Code);
-        Assert.Equal(0, (await RunAsync("", "https://EXAMPLE.com:8443/other")).Code);
+        Assert.Equal(0, (await RunAsync("", "callback_url", First)).Code);
+        Assert.Equal(0, (await RunAsync("", "callback_url", First)).Code);
 
-        var (code, screen) = await RunAsync("n\n", "https://example.org/hook");
-        Assert.Equal((1, "example.com"), (code, await ReadHostAsync()));
-        Assert.Matches("(?s)customer-1.*example.com.*example.org.*Aborted", screen);
+        var (code, screen) = await RunAsync("n\n", "callback_url", Second);
+        Assert.Equal((1, First), (code, await ReadUrlAsync(node)));
+        Assert.Matches($"(?s)customer-1.*{First}.*{Second}.*Aborted", screen);
 
-        Assert.Equal((0, "example.org"), ((await RunAsync("y\n", "https://example.org/hook")).Code, await ReadHostAsync()));
-        Assert.Equal((0, "example.net"), ((await RunAsync("", "https://example.net/", "--yes")).Code, await ReadHostAsync()));
+        Assert.Equal((0, Second), ((await RunAsync("y\n", "callback_url", Second)).Code, await ReadUrlAsync(node)));
+        Assert.Equal((0, First), ((await RunAsync("", "callback_url", First, "--yes")).Code, await ReadUrlAsync(node)));
 
-        async Task<(int Code, string Screen)> RunAsync(string typed, string url, params string[] options)
+        await node.OkAsync(
+            HttpMethod.Put, "/v1/subscriptions/customer-1",
+            """{"oauth":{"token_url":"https://example.com/tenant-1","client_id":"a","client_secret":"b"}}""");
+        (code, screen) = await RunAsync("n\n", "oauth.token_url", "https://example.com/tenant-2");
+        Assert.Equal(1, code);
+        Assert.Matches("(?s)tenant-1.*tenant-2.*Aborted", screen);
+
+        async Task<(int Code, string Screen)> RunAsync(string typed, string field, string url, params string[] options)
         {
             var file = Path.Combine(_folder.Path, "customers.csv");
-            await File.WriteAllTextAsync(file, $"id,callback_url\ncustomer-1,{url}");
-            string[] arguments = verb == "set" ? ["customer-1", "--callback-url", url] : [file];
+            await File.WriteAllTextAsync(file, $"id,{field}\ncustomer-1,{url}");
+            string[] arguments = verb == "set" ? ["customer-1", $"--{field.Replace('_', '-').Replace('.', '-')}", url] : [file];
             return await OnTerminalAsync(
                 typed, ["subscription", verb, .. arguments, "--url", $"{node.Http.BaseAddress}", .. options]);
         }
+    }
 
-        async Task<string> ReadHostAsync() =>
-            new Uri($"{(await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("callback_url")}").Host;
+    [Theory]
+    [InlineData("Bearer token", "set customer-1 --callback-url https://example.com/222 --authorization -")]
+    [InlineData("token", "set customer-1 --callback-url https://example.com/222 --header X-Api-Key")]
+    [InlineData("id,callback_url,authorization\ncustomer-1,https://example.com/222,Bearer token", "import /dev/stdin")]
+    public async Task Secret_that_is_piped_in_does_not_skip_the_question(string piped, string command)
+    {
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("customer-1", "https://example.com/111");
+        string[] arguments = ["subscription", .. command.Split(' '), "--url", $"{node.Http.BaseAddress}"];
+
+        var (code, screen) = await PipeOnTerminalAsync(piped, "n\n", arguments);
+        Assert.Equal((1, "https://example.com/111"), (code, await ReadUrlAsync(node)));
+        Assert.Contains("Aborted", screen, StringComparison.Ordinal);
+
+        (code, _) = await PipeOnTerminalAsync(piped, "y\n", arguments);
+        Assert.Equal((0, "https://example.com/222"), (code, await ReadUrlAsync(node)));
+    }
+
+    [Fact]
+    public async Task Script_whose_redirected_input_is_not_for_the_command_is_not_asked()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("customer-1", "https://example.com/111");
+        var (code, _) = await PipeOnTerminalAsync(
+            "the next line of a loop", "n\n",
+            "subscription", "set", "customer-1", "--callback-url", "https://example.com/222",
+            "--url", $"{node.Http.BaseAddress}");
+        Assert.Equal((0, "https://example.com/222"), (code, await ReadUrlAsync(node)));
     }
 
     [Fact]
@@ -151,6 +187,17 @@ public sealed class ConfirmationTests : IDisposable
         return (code, screen);
     }
 
+    private static async Task<(int Code, string Screen)> PipeOnTerminalAsync(
+        string piped, string typed, params string[] arguments)
+    {
+        var (code, screen, _) = await CommandRunner.RunProgramAsync(
+            "script", Environment.CurrentDirectory, typed, ScriptArguments(arguments, $"echo '{piped}' | "));
+        return (code, screen);
+    }
+
+    private static async Task<string?> ReadUrlAsync(ApiNode node) =>
+        (await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("callback_url").GetString();
+
     private static async Task WaitForPromptAsync(StreamReader output, CancellationToken cancellation)
     {
         var screen = "";
@@ -163,10 +210,12 @@ public sealed class ConfirmationTests : IDisposable
         }
     }
 
-    private static string[] ScriptArguments(params string[] arguments)
+    private static string[] ScriptArguments(params string[] arguments) => ScriptArguments(arguments, pipe: "");
+
+    private static string[] ScriptArguments(string[] arguments, string pipe)
     {
         Linux.Require("its program script");
         var command = string.Join(' ', new[] { "dotnet", typeof(Node).Assembly.Location }.Concat(arguments).Select(a => $"'{a}'"));
-        return ["--quiet", "--return", "--command", command, "/dev/null"];
+        return ["--quiet", "--return", "--command", pipe + command, "/dev/null"];
     }
 }

@@ -9,6 +9,9 @@ namespace Webhook.Tests;
 /// </summary>
 internal static class GoldenFile
 {
+    /// <summary>Snapshots of 0.22.0 and older have this field, which is no longer written.</summary>
+    private static ReadOnlySpan<byte> RetiredField => ",\"marks\":[]"u8;
+
     /// <summary>
     /// Checks that the value serializes to the file's bytes, and that those bytes survive a round trip. A variant is a second
     /// file of the same manifest, for fields that were added later and may be left out.
@@ -28,8 +31,9 @@ internal static class GoldenFile
 
         Assert.True(File.Exists(path), $"{path} is missing. Run the test once with WRITE_GOLDEN=1 to create it.");
         var golden = File.ReadAllBytes(path);
-        Assert.Equal(Encoding.UTF8.GetString(golden), Encoding.UTF8.GetString(written));
-        Assert.Equal(golden, table.Write(table.Read(golden, manifest)));
+        var expected = WithoutRetiredField(golden);
+        Assert.Equal(Encoding.UTF8.GetString(expected), Encoding.UTF8.GetString(written));
+        Assert.Equal(expected, table.Write(table.Read(golden, manifest)));
     }
 
     /// <summary>Deserializes the golden file of a format that this version reads, but no longer writes.</summary>
@@ -42,7 +46,14 @@ internal static class GoldenFile
             .Distinct()
             .Order(StringComparer.Ordinal);
 
-    private static bool Contains(string path, byte[] bytes) => File.Exists(path) && File.ReadAllBytes(path).SequenceEqual(bytes);
+    private static bool Contains(string path, byte[] bytes) =>
+        File.Exists(path) && WithoutRetiredField(File.ReadAllBytes(path)).SequenceEqual(bytes);
+
+    private static byte[] WithoutRetiredField(byte[] golden)
+    {
+        var at = golden.AsSpan().IndexOf(RetiredField);
+        return at < 0 ? golden : [.. golden[..at], .. golden[(at + RetiredField.Length)..]];
+    }
 
     private static string PathOf(string folder, string manifest, string? variant) =>
         Path.Combine(FolderOf(folder), variant is null ? $"{manifest}.golden" : $"{manifest}-{variant}.golden");

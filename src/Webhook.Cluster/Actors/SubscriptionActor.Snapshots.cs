@@ -34,7 +34,7 @@ public sealed partial class SubscriptionActor
         {
             case SaveSnapshotSuccess { Metadata.SequenceNr: var sequence }:
                 FailPoint.Reach(FailPoint.BeforeDelete);
-                _machine.SnapshotSaved(sequence, Now);
+                _machine.SnapshotSaved(sequence);
                 break;
             case SaveSnapshotFailure failed:
                 Log.Warning(

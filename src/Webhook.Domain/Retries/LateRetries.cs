@@ -1,6 +1,6 @@
 namespace Webhook.Domain;
 
-/// <summary>The schedule by which a suspended subscription is still retried. Version 0.21.0 ignores it.</summary>
+/// <summary>The schedule by which a suspended subscription is still retried.</summary>
 /// <param name="Since">When the subscription was suspended.</param>
 /// <param name="Wait">The wait for the next late retry; null once the last one has failed.</param>
 /// <param name="EndedAt">When the last late retry failed; null until then.</param>

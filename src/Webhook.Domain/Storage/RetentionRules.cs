@@ -26,9 +26,7 @@ public static class RetentionRules
         {
             EventsErased e => [.. e.GetKeys().Select(k => new StoredPayload(k.EventId, StoredPayload.Everywhere) { At = k.At })],
             EventDropped e when before.Held.Find(e.EventId) is { } held => [Stored(held)],
-            // The held events are listed too, so that 0.21.0 can finish that part of an interrupted deletion.
-            SubscriptionCreated e when RemovalRules.IsRemoved(e.Settings) =>
-                [StoredPayload.AllBefore(before.LastRecord + 1), .. AllHeld(before)],
+            SubscriptionCreated e when RemovalRules.IsRemoved(e.Settings) => [StoredPayload.AllBefore(before.LastRecord + 1)],
             SubscriptionCreated => [.. AllHeld(before)],
             _ => [],
         };

@@ -135,33 +135,8 @@ public class GenerationTests
         Assert.Equal(("#1 a", 0, null), (stored.Discarded, stored.View.Undelivered, stored.View.FailingSince));
         Assert.Equal(Assert.Single(outages!), Assert.Single(stored.View.Outages!));
         Assert.Equal(start, subscription.Durable.CreationRecord);
-        // A failover may lose the snapshot but keep the record.
         Assert.Equal(Dump.Of(subscription.Durable), Dump.Of(TestSubscription.Replayed(subscription.Journal)));
         Assert.IsType<Accepted>(subscription.Accept("a"));
-    }
-
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_late_reactivation_is_recorded_only_after_a_snapshot_without_the_expired_events(bool hasSweepFailed)
-    {
-        var subscription = TestSubscription.Suspended();
-        subscription.Cancel();
-        subscription.Pass(TimeSpan.FromDays(4));
-        var records = subscription.Journal.Count;
-        subscription.RefusesSnapshots = true;
-        if (hasSweepFailed)
-        {
-            subscription.Do(new DeleteExpired(TestSubscription.Id, subscription.Now.AddDays(-3)));
-        }
-
-        var rejected = Assert.IsType<CommandRejected>(subscription.Put(url: TestSubscription.Url));
-        Assert.Equal((CommandError.Unavailable, records), (rejected.Reason, subscription.Journal.Count));
-
-        subscription.RefusesSnapshots = false;
-        Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url));
-        var saved = subscription.Snapshot!.State;
-        Assert.Equal((records, 0, 0), (saved.LastRecord, saved.Held.Count, saved.Deduplication.Count));
     }
 
     [Fact]

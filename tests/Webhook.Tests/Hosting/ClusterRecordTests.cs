@@ -44,8 +44,7 @@ public sealed class ClusterRecordTests : TestKit
         new ReplayDeliveredEvent(Id, "event-1", Payload),
         new DropEvent(Id, "event-1"), new SendTest(Id), new DeleteExpired(Id, At), new ExpiredDeleted(Id),
         new EraseLearnerEvents(Id, new LearnerKey("ann@example.com", null), [new EventKey("event-1", At)]),
-        new GetSubscription(Id), new GetHeldEvents(Id, true, 5, 10),
-        new GetHeldEvents(Id, false, 5, 10) { Learner = new LearnerKey("ann@example.com", null) }, new GetEvent(Id, "event-1"),
+        new GetSubscription(Id), new GetHeldEvents(Id, true, 5, 10), new GetEvent(Id, "event-1"),
         new GetAttempts(Id), new GetGenerationStart(Id),
         new FindAcceptedEvents(Id, ["event-1", "event-2"]), new AcceptedEvents(["event-1"]),
         new SubscriptionStored(true, View), View, new Replayed(2, ["event-9"]),
@@ -68,7 +67,7 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", new AcceptEvent("_operations", "customer-1:7:suspended", Payload) { HappenedAt = At }, "news");
 
     [Fact]
-    public void Typed_events_and_lists_have_manifests_that_an_older_node_cannot_read()
+    public void Typed_events_and_lists_have_their_own_manifests()
     {
         var change = SettingsChange.None with { EventTypes = "course.completed" };
         object[] messages =
@@ -83,7 +82,7 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
-    public void Notifications_and_the_removal_of_a_list_keep_the_manifests_that_an_older_node_reads()
+    public void Notifications_and_the_removal_of_a_list_keep_the_manifests_of_lessons()
     {
         object[] messages =
         [
@@ -163,17 +162,17 @@ public sealed class ClusterRecordTests : TestKit
     [Theory]
     [MemberData(nameof(MessagesWithOAuth))]
     public void Wire_format_of_OAuth_settings_is_unchanged(object message) =>
-        GoldenFile.Check(ClusterRecords.Table, "cluster", message);
+        GoldenFile.Check(ClusterRecords.Table, "cluster", message, "oauth");
 
     [Fact]
     public void Wire_format_of_an_OAuth_audience_is_unchanged()
     {
         var change = SettingsChange.None with { OAuth = OAuthChange.None with { Audience = "https://api.example.com" } };
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new PutSubscription(Id, change, null));
-        GoldenFile.Check(ClusterRecords.Table, "cluster", new CreateSubscription(Id, change, null));
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new PutSubscription(Id, change, null), "audience");
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new CreateSubscription(Id, change, null), "audience");
 
         var removal = new PutSubscription(Id, SettingsChange.None with { OAuth = OAuthChange.None with { Audience = (string?)null } }, null);
-        Assert.Equal(removal, ClusterRecords.Table.Read(ClusterRecords.Table.Write(removal), "cp4"));
+        Assert.Equal(removal, ClusterRecords.Table.Read(ClusterRecords.Table.Write(removal), "cp6"));
     }
 
     [Fact]
@@ -187,11 +186,13 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(
             ClusterRecords.Table,
             "cluster",
-            new PutSubscription(Id, SettingsChange.None with { SigningSecret = secret, PreviousSecret = previous }, null));
+            new PutSubscription(Id, SettingsChange.None with { SigningSecret = secret, PreviousSecret = previous }, null),
+            "rotation");
         GoldenFile.Check(
             ClusterRecords.Table,
             "cluster",
-            new CreateSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Pause = true }, null));
+            new CreateSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Pause = true }, null),
+            "paused");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GetSettings(Id));
         GoldenFile.Check(ClusterRecords.Table, "cluster", new StoredSettings(settings, Phase.Paused));
     }
@@ -229,6 +230,11 @@ public sealed class ClusterRecordTests : TestKit
             "cluster",
             new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) },
             "search");
+        GoldenFile.Check(
+            ClusterRecords.Table,
+            "cluster",
+            new GetHeldEvents(Id, false, 5, 10) { Learner = new LearnerKey("ann@example.com", null) },
+            "learner");
         GoldenFile.Check(
             ClusterRecords.Table,
             "cluster",
@@ -295,9 +301,9 @@ public sealed class ClusterRecordTests : TestKit
     public void Omitted_field_is_distinguished_from_a_removed_field()
     {
         var put = new PutSubscription(Id, SettingsChange.None with { Authorization = (Secret?)null }, false);
-        var read = (PutSubscription)ClusterRecords.Table.Read(ClusterRecords.Table.Write(put), "cp2");
+        var read = (PutSubscription)ClusterRecords.Table.Read(ClusterRecords.Table.Write(put), "cp6");
         Assert.Equal(put, read);
-        Assert.Null(((PutSubscription)ClusterRecords.Table.Read(ClusterRecords.Table.Write(put with { Discard = null }), "cp2")).Discard);
+        Assert.Null(((PutSubscription)ClusterRecords.Table.Read(ClusterRecords.Table.Write(put with { Discard = null }), "cp6")).Discard);
         Assert.True(read.Change.Authorization.IsGiven);
         Assert.False(read.Change.SigningSecret.IsGiven);
     }

@@ -230,7 +230,7 @@ internal sealed class RandomLife
                 _ = (number % 5) switch
                 {
                     0 => Subscription.Put(maxInFlight: width),
-                    1 => PutOrReactivate($"https://example.com/{number % 3}", discard: null),
+                    1 => Subscription.Put(url: $"https://example.com/{number % 3}"),
                     2 => Subscription.Put(authorization: $"Bearer {number % 3}"),
                     3 => Subscription.Put(secret: Secret),
                     _ => Subscription.Put(url: TestSubscription.Url, discard: true),
@@ -240,25 +240,11 @@ internal sealed class RandomLife
                 Subscription.Cancel();
                 break;
             default:
-                PutOrReactivate(
+                Subscription.Put(
                     url: number % 4 == 0 ? $"https://example.com/{number % 3}" : TestSubscription.Url,
                     discard: (number % 3) switch { 0 => true, 1 => false, _ => null });
                 break;
         }
-    }
-
-    private object? PutOrReactivate(string url, bool? discard)
-    {
-        var (before, snapshot) = (Subscription.Durable, Subscription.Snapshot);
-        var reply = Subscription.Put(url, discard: discard);
-        // A rejected request saves no snapshot, and must expire nothing.
-        if (discard != true && Subscription.Now - before.CancelledAt >= Subscription.Policy.Retention
-            && !ReferenceEquals(snapshot, Subscription.Snapshot))
-        {
-            _rules.NoteExpiry(before.LastRecord);
-        }
-
-        return reply;
     }
 
     private Receipt Take(AcceptEvent notification)

@@ -11,7 +11,7 @@ internal sealed partial class Rules
     {
         var outstanding = new HashSet<string>(StringComparer.Ordinal);
         var start = 0L;
-        foreach (var (happened, sequence) in ListPartsAndExpiries())
+        foreach (var (happened, sequence) in subscription.Journal.SelectMany((e, i) => e.Parts.Select(part => (part, i + 1L))))
         {
             switch (happened)
             {
@@ -19,7 +19,7 @@ internal sealed partial class Rules
                     start = sequence;
                     outstanding.Clear();
                     break;
-                case null:
+                case SubscriptionRecreated { HasExpired: true }:
                     outstanding.Clear();
                     break;
                 case EventAccepted e:
@@ -51,11 +51,11 @@ internal sealed partial class Rules
     {
         var last = 0L;
         var pending = new Dictionary<string, long>(StringComparer.Ordinal);
-        foreach (var (happened, _) in ListPartsAndExpiries())
+        foreach (var happened in subscription.Journal.SelectMany(e => e.Parts))
         {
             switch (happened)
             {
-                case SubscriptionCreated or null:
+                case SubscriptionCreated or SubscriptionRecreated { HasExpired: true }:
                     pending.Clear();
                     break;
                 case EventAccepted e:
@@ -99,7 +99,7 @@ internal sealed partial class Rules
         foreach (var happened in subscription.Journal)
         {
             var before = state;
-            state = Apply(before, happened);
+            state = SubscriptionRules.Apply(before, happened);
             if (happened is not AttemptFailed { Consequence: FailureConsequence.Wait, Attempt.Status: not 429 } failed || MayBeShort(before, failed))
             {
                 continue;
@@ -133,7 +133,7 @@ internal sealed partial class Rules
                     "A subscription is suspended without a probe.");
             }
 
-            state = Apply(state, happened);
+            state = SubscriptionRules.Apply(state, happened);
         }
     }
 
@@ -149,7 +149,7 @@ internal sealed partial class Rules
         SubscriptionState state = SubscriptionState.Initial;
         foreach (var happened in subscription.Journal)
         {
-            var next = Apply(state, happened);
+            var next = SubscriptionRules.Apply(state, happened);
             if (happened is AttemptFailed { Consequence: not FailureConsequence.None } failed)
             {
                 var isPaced = failed.Consequence == FailureConsequence.Wait && MayBeShort(state, failed) && failed.Retry!.Number == failures;

@@ -28,7 +28,7 @@ internal sealed partial class Rules
         var state = SubscriptionState.Initial;
         foreach (var happened in subscription.Journal)
         {
-            var next = Apply(state, happened);
+            var next = SubscriptionRules.Apply(state, happened);
             Assert.True(next.IsSuspended || next.LateRetries is null, "Late retries outlive their suspension.");
             Assert.False(state.IsSuspended && happened is EventRefused or TransformationFailed, "A late retry is a refusal.");
             if (state.IsSuspended && happened is AttemptFailed failed)

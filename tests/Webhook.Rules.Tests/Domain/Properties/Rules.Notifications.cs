@@ -34,7 +34,7 @@ internal sealed partial class Rules
         foreach (var happened in subscription.Journal)
         {
             var before = state;
-            state = Apply(before, happened);
+            state = SubscriptionRules.Apply(before, happened);
             (isOut, isFull) = happened is SubscriptionCreated or SubscriptionRecreated { HasExpired: true }
                 ? (false, false)
                 : (isOut, isFull);

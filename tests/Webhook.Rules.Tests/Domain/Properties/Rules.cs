@@ -105,15 +105,13 @@ internal sealed partial class Rules(TestSubscription subscription)
     {
         if (_replayed.Records != subscription.Journal.Count)
         {
-            _replayed = (subscription.Journal.Count, Replay(subscription.Journal));
+            _replayed = (subscription.Journal.Count, Dump.Of(TestSubscription.Replayed(subscription.Journal)));
         }
 
         Assert.Equal(_replayed.Text, Dump.Of(subscription.Durable));
         Assert.Equal(
-            subscription.Unconfirmed.Any() ? Replay(subscription.Journal.Concat(subscription.Unconfirmed)) : _replayed.Text,
+            subscription.Unconfirmed.Any() ? Dump.Of(TestSubscription.Replayed(subscription.Journal.Concat(subscription.Unconfirmed))) : _replayed.Text,
             Dump.Of(subscription.Ahead));
-
-        string Replay(IEnumerable<SubscriptionEvent> records) => Dump.Of(records.Aggregate(SubscriptionState.Initial, Apply));
     }
 
     private void CheckNothingIsStuck()

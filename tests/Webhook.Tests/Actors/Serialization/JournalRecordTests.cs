@@ -489,17 +489,6 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void A_snapshot_without_marks_is_readable_so_that_a_later_release_can_omit_them()
-    {
-        var snapshot = new SubscriptionSnapshot(Full() with { Deduplication = DeduplicationWindow.None, Held = EventQueue.None }, []);
-        var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(snapshot));
-        var withoutMarks = text.Replace(",\"marks\":[]", "", StringComparison.Ordinal);
-
-        Assert.NotEqual(text, withoutMarks);
-        Assert.IsType<SubscriptionSnapshot>(JournalRecords.Table.Read(Encoding.UTF8.GetBytes(withoutMarks), JournalRecords.Snapshot));
-    }
-
-    [Fact]
     public void Every_manifest_has_a_golden_file() =>
         Assert.Equal(JournalRecords.Table.Manifests.Order(StringComparer.Ordinal), GoldenFile.ManifestsOf("journal"));
 

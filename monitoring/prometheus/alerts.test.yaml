@@ -205,22 +205,7 @@ tests:
 
   - interval: 1m
     input_series:
-      # Only nodes older than 0.21.0 have found the loss.
-      - { series: 'webhook_database_records_lost_since_seconds{instance="a"}', values: '0x2 1772366402x4' }
-      - { series: 'webhook_database_records_lost_since_seconds{instance="b"}', values: '0x2 1772366400x4' }
-      - { series: 'webhook_database_records_lost_since_seconds{instance="restarted"}', values: '0x7' }
-    alert_rule_test:
-      - { eval_time: 2m, alertname: WebhookDatabaseLostRecords, exp_alerts: [] }
-      - eval_time: 5m
-        alertname: WebhookDatabaseLostRecords
-        exp_alerts:
-          - exp_labels: { severity: critical }
-            exp_annotations: { summary: "The database's loss since 2026-03-01 12:00:00 +0000 UTC is incomplete. Events may be missing, and so may changes: the overview names the nodes.", runbook: docs/monitoring.md#webhookdatabaselostrecords }
-
-  - interval: 1m
-    input_series:
       # The first loss is repaired within a minute. The second lacks events, and one node lacks proof for the third.
-      - { series: 'webhook_database_records_lost_since_seconds{instance="a"}', values: '1772366400x9' }
       - { series: 'webhook_database_loss{instance="a",since="s1",until="u1"}', values: '2 0x8' }
       - { series: 'webhook_database_loss{instance="a",since="s2",until="u2"}', values: '_x5 2 1x3' }
       - { series: 'webhook_database_loss{instance="a",since="s3",until="u3"}', values: '_x5 2 0x3' }

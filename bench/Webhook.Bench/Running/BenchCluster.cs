@@ -83,8 +83,6 @@ internal sealed class BenchCluster : IAsyncDisposable
     /// <summary>When the sender had each event's receipt.</summary>
     public TimesFile Receipts { get; }
 
-    private bool HasTypes { get; init; }
-
     private string SqliteFolder => Path.Combine(_folder, "data");
 
     private string ArrivalsPath => Path.Combine(_folder, "arrivals");
@@ -100,7 +98,6 @@ internal sealed class BenchCluster : IAsyncDisposable
         var cluster = new BenchCluster
         {
             Customer = settings.Customers[0],
-            HasTypes = settings.Customers.Any(kind => kind is CustomerKind.Listed or CustomerKind.Typed),
         };
         try
         {
@@ -184,7 +181,7 @@ internal sealed class BenchCluster : IAsyncDisposable
         var options = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellation };
         return Parallel.ForAsync(first, first + count, options, async (number, _) =>
         {
-            var body = CustomerSettings.ToPutBody(SettingsOf(number, urlOf(number)) with { MaxInFlight = maxInFlight }, HasTypes);
+            var body = CustomerSettings.ToPutBody(SettingsOf(number, urlOf(number)) with { MaxInFlight = maxInFlight });
             await _nodes[(int)(number % _nodes.Count)].PutSubscriptionAsync(EventIds.Subscription(number), body);
         });
     }

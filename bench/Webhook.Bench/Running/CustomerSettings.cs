@@ -74,18 +74,7 @@ internal static class CustomerSettings
     }
 
     /// <summary>The body includes its nulls, so that the PUT removes the settings of another kind.</summary>
-    /// <param name="settings">The settings to save.</param>
-    /// <param name="hasTypes">Whether the run uses event types. A node of 0.21.0 rejects that field.</param>
-    public static JsonNode ToPutBody(SubscriptionSettings settings, bool hasTypes)
-    {
-        var body = JsonSerializer.SerializeToNode(ToFields(settings))!;
-        if (hasTypes)
-        {
-            body["event_types"] = settings.EventTypes;
-        }
-
-        return body;
-    }
+    public static JsonNode ToPutBody(SubscriptionSettings settings) => JsonSerializer.SerializeToNode(ToFields(settings))!;
 
     private static object ToFields(SubscriptionSettings settings) => new
     {
@@ -94,6 +83,7 @@ internal static class CustomerSettings
         authorization = settings.Authorization?.Value,
         secret = settings.SigningSecret?.Value,
         headers = settings.Headers?.ToDictionary(header => header.Key, header => header.Value?.Value),
+        event_types = settings.EventTypes,
         filter = settings.Filter,
         transformation = settings.Transformation,
         oauth = settings.OAuth is { } client

@@ -1,5 +1,4 @@
 using Webhook.Cluster.Actors;
-using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
@@ -8,13 +7,8 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Operations;
 
 /// <summary>Removes a former customer's subscription, portal links and contact. Every step can be repeated.</summary>
-internal sealed class RemovalOperation(
-    OperationRunner runner, SubscriptionClient client, LinkIssuer links, ContactTable contacts, MemberVersions versions)
+internal sealed class RemovalOperation(OperationRunner runner, SubscriptionClient client, LinkIssuer links, ContactTable contacts)
 {
-    // compat: 0.21
-    /// <summary>An older actor keeps the payloads of delivered and filtered events.</summary>
-    private static readonly Version FirstVersion = new(0, 22, 0);
-
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromSeconds(20);
 
     private static readonly CommandRejected Unfinished = new(
@@ -32,12 +26,6 @@ internal sealed class RemovalOperation(
 
         async Task<Result<SubscriptionView>> RemoveAsync()
         {
-            if (versions.FindOlderThan(FirstVersion) is not null)
-            {
-                return new CommandRejected(
-                    CommandError.Conflict, null, "An older node cannot remove subscriptions. Retry after the upgrade.");
-            }
-
             var removed = await client.AskAsync(new RemoveSubscription(target.Id), CancellationToken.None);
             if (removed.IsRejected)
             {

@@ -93,7 +93,8 @@ internal sealed class CheckpointStore(OutboxDatabase database, TimeSpan keepAcce
         // The name keeps a copy of the database, as for staging, from overwriting the original's checkpoint.
         var id = $"{ToIdPart(row.GetString(2))}-{parts[0]}".TrimStart('-', '_', '.');
         var now = DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(3));
-        // Versions before 0.21.0 write no third part, and purge by the clock.
+        // old data: 0.20
+        // Versions before 0.21.0 wrote no third part, and purged by the clock.
         var purgedUntil = parts.Length == 2 ? now - keepAccepted : ParseTime(parts.ElementAtOrDefault(2));
         return (stored, new LocalCheckpoint(id, now, ParseTime(parts.ElementAtOrDefault(1)), incompleteAt, purgedUntil));
     }

@@ -66,44 +66,6 @@ public sealed class MixedVersionSettingsTests(SharedPostgres postgres) : IClassF
     }
 
     [Fact]
-    public async Task A_removal_waits_for_the_upgrade_and_then_finishes_what_the_previous_release_has_left()
-    {
-        await using var endpoint = await ScriptedEndpoint.StartAsync();
-        var database = await postgres.NewDatabaseAsync();
-        var first = new NodeSetup { Database = database, Program = await ReleasedNode.GetProgramAsync() };
-        using var old = new NodeProcess(first with { SeedNodes = [first.ContactPoint] });
-        await old.StartAsync();
-        (await PutAsync(old, "", new { callback_url = endpoint.Url })).EnsureSuccessStatusCode();
-        await old.HandOverUntilAcceptedAsync("a", "delivered");
-        await Eventually.TrueAsync(
-            async () => (await old.ReadSubscriptionAsync("a")).GetProperty("delivered").GetInt32() == 1, "the delivery");
-        (await old.Api.DeleteAsync(new Uri("/v1/subscriptions/a", UriKind.Relative))).EnsureSuccessStatusCode();
-        await old.CommandAsync("a", "remove");
-        await using var current = new LocalNode(new NodeSetup { Database = database, SeedNodes = [first.ContactPoint] });
-        await current.StartAsync();
-
-        Assert.Equal(HttpStatusCode.Conflict, await RemoveAsync());
-        Assert.Equal(1, await CountResultsAsync());
-        old.Terminate();
-        await old.ExitedAsync();
-
-        await Eventually.TrueAsync(async () => await RemoveAsync() == HttpStatusCode.OK, "the removal", seconds: 60);
-        Assert.Equal(0, await CountResultsAsync());
-
-        async Task<HttpStatusCode> RemoveAsync()
-        {
-            using var response = await current.Api.PostAsJsonAsync("/v1/subscriptions/a/remove", new { });
-            return response.StatusCode;
-        }
-
-        async Task<int> CountResultsAsync()
-        {
-            using var response = await current.Api.PostAsJsonAsync("/v1/learners/search", new { id = "1" });
-            return (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("events").GetArrayLength();
-        }
-    }
-
-    [Fact]
     public async Task A_member_of_the_previous_release_does_not_hold_up_an_erasure()
     {
         var database = await postgres.NewDatabaseAsync();

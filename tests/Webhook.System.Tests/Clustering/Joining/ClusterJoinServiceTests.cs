@@ -88,7 +88,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("0.20.0", true)]
+    [InlineData("0.21.0", true)]
     [InlineData("0.22.0", false)]
     public async Task A_node_that_joins_is_downed_if_it_is_older_than_the_previous_release(string version, bool isDowned)
     {

@@ -59,10 +59,10 @@ public sealed class JoinRulesTests
     }
 
     [Fact]
-    public void Node_does_not_join_a_member_that_is_older_than_0_13()
+    public void Node_does_not_join_a_member_that_is_older_than_the_previous_release()
     {
         AssertWaits(Observe(OlderReport with { LeavingMembers = [] }, Report), JoinObstacle.MembersTooOld, "a");
-        AssertWaits(Observe(Report, Report with { Version = "0.20.0" }), JoinObstacle.MembersTooOld, "b");
+        AssertWaits(Observe(Report, Report with { Version = "0.21.0" }), JoinObstacle.MembersTooOld, "b");
         AssertWaits(Observe(OlderReport, OlderReport) with { Connected = [] }, JoinObstacle.MembersTooOld, "a", "b");
     }
 

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Webhook.Messages;
 
 namespace Webhook.Domain;
@@ -13,6 +14,10 @@ public sealed record LearnerKey(string? Email, string? Id)
     /// <summary>The id, trimmed of invisible characters.</summary>
     public string? Id { get; init; } = Id is null ? null : InvisibleCharacters.Trim(Id);
 
+    /// <summary>Whether the events that have the address in their <c>data</c> count as the learner's too.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WithMentions { get; init; }
+
     /// <inheritdoc cref="PastedText.FindAddresses"/>
     public static IReadOnlyList<string> FindAddresses(string text) => PastedText.FindAddresses(text);
 
@@ -20,40 +25,21 @@ public sealed record LearnerKey(string? Email, string? Id)
     public IEnumerable<LearnerKey> ListSpellings() =>
         Email is null ? [this] : AddressSpelling.ListAll(Email).Select(email => this with { Email = email });
 
-    /// <summary>Whether a payload is about this learner.</summary>
+    /// <summary>Whether an erasure of this learner deletes the payload.</summary>
     public bool IsIn(ReadOnlyMemory<byte> payload) =>
-        EventFields.FromPayload(payload) is { Learner: { } learner, UserId: var id } && Matches(new(learner.Email, id));
+        (EventFields.FromPayload(payload) is { Learner: { } learner, UserId: var id } && Matches(new(learner.Email, id)))
+        || (WithMentions && IsMentionedInData(payload));
+
+    /// <summary>Whether a string in a payload's <c>data</c> has the learner's email address.</summary>
+    public bool IsMentionedInData(ReadOnlyMemory<byte> payload) =>
+        Email is not null && AddressMentions.ListTextsInCanonical(payload.Span).Any(IsMentioned);
 
     /// <summary>
     /// Whether a text, such as a response body, contains the learner's complete email address and not just a longer address that
     /// includes it. Ids are too short to search for reliably.
     /// </summary>
-    public bool IsMentioned(string? text)
-    {
-        if (Email?.Contains('@') != true || text is null)
-        {
-            return false;
-        }
-
-        var email = AddressSpelling.Normalize(Email);
-        text = AddressSpelling.Normalize(text);
-        for (var at = 0; (at = text.IndexOf(email, at, StringComparison.OrdinalIgnoreCase)) >= 0; at++)
-        {
-            var end = at + email.Length;
-            if ((at == 0 || !IsInAddress(text[at - 1]))
-                && (
-                    end == text.Length
-                    || !IsInAddress(text[end])
-                    || (text[end] == '.' && (end + 1 == text.Length || !IsInAddress(text[end + 1])))))
-            {
-                return true;
-            }
-        }
-
-        return false;
-
-        static bool IsInAddress(char c) => char.IsLetterOrDigit(c) || c is '.' or '-' or '_' or '+';
-    }
+    public bool IsMentioned(string? text) =>
+        text is not null && Email is not null && Email.Contains('@') && AddressMentions.IsIn(text, Email);
 
     /// <summary>Keeps personal data out of logs.</summary>
     public override string ToString() => nameof(LearnerKey);

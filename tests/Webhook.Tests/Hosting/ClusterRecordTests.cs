@@ -93,6 +93,15 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void An_erasure_with_mentions_has_its_own_manifest()
+    {
+        var learner = new LearnerKey("ann@example.com", null) { WithMentions = true };
+        var erasure = new EraseLearnerEvents(Id, learner, [new EventKey("event-1", At)]);
+        Assert.Equal("cx3", ClusterRecords.Table.ManifestOf(erasure));
+        GoldenFile.Check(ClusterRecords.Table, "cluster", erasure);
+    }
+
+    [Fact]
     public void A_resent_event_is_still_a_resend_on_another_node()
     {
         var bytes = ClusterRecords.Table.Write(new AcceptEvent(Id, "event-1", Payload) { IsResend = true });

@@ -6,6 +6,8 @@ namespace Webhook.Tests.Actors;
 
 public sealed class ErasedEventTests : ActorSpec
 {
+    private const string Types = "lesson.completed,review.due";
+
     private static readonly byte[] Payload = LessonPayload.Render(Lessons.Sample(Id, "erased"));
     private static readonly LearnerKey Learner = new(Email: null, EventFields.FromPayload(Payload).UserId);
 
@@ -41,6 +43,24 @@ public sealed class ErasedEventTests : ActorSpec
 
         Assert.Equal(0, AwaitPhase(actor, Phase.Idle).Undelivered);
         ExpectNoPost(actor);
+    }
+
+    [Theory]
+    [InlineData(true, "later")]
+    [InlineData(false, "mention")]
+    public void A_mention_that_a_failover_brought_back_is_sent_only_if_the_erasure_left_mentions(bool withMentions, string first)
+    {
+        var actor = StartSubscription();
+        actor.Tell(new PutSubscription(Id, SettingsChange.None with { EventTypes = Types }, Discard: null), TestActor);
+        ExpectMsg<SubscriptionStored>();
+        var learner = new LearnerKey("ann@example.com", null) { WithMentions = withMentions };
+        Services.Erased.Add(new EraseLearnerEvents(Id, learner, [new EventKey("mention", Time.Now)]));
+        var review = TypedEvent.Create(Id, "mention", "review.due", Time.Now, data: new { Reviewer = "ann@example.com" });
+
+        actor.Tell(new AcceptEvent(Id, "mention", review.Payload), TestActor);
+        actor.Tell(new AcceptEvent(Id, "later", review.Payload), TestActor);
+
+        Assert.Equal(first, Posts.Next().Request.WebhookId);
     }
 
     [Fact]

@@ -148,6 +148,14 @@ public sealed class ResponseBodyTests
     public void Custom_header_values_are_redacted_only_if_they_look_like_keys(string name, string value, string said, string? shown) =>
         Assert.Equal(shown ?? said, Redacted(null, HeaderCollection.None.With(name, new Secret(value)), said));
 
+    [Theory]
+    [InlineData("bad v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN/H+pI4= signature", "bad v1,[secret] signature")]
+    [InlineData(@"""v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN\/H\u002BpI4=""", @"""v1,[secret]""")]
+    [InlineData("got v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9N", "got v1,[secret]")]
+    [InlineData("Supported versions: v1,v2", "Supported versions: v1,v2")]
+    public void An_echoed_signature_is_redacted(string said, string shown) =>
+        Assert.Equal(shown, Redacted(null, HeaderCollection.None, said));
+
     private static string Redacted(string? authorization, HeaderCollection headers, string text)
     {
         var request = Posting.Request(new Uri("https://example.com/hook"), authorization);

@@ -30,7 +30,9 @@ internal sealed class EventOperations(
         Caller caller, OperationTarget target, string reference, CancellationToken cancellation) =>
         ViewAsync<EventDetail>(caller, target, async () =>
         {
-            var found = await search.GetAsync(target.Id, reference, cancellation);
+            // Running a signed command is a replay.
+            var maySign = await runner.IsAllowedAsync(caller, Operation.Replay, target);
+            var found = await search.GetAsync(target.Id, reference, maySign, cancellation);
             return found.Rejection is { Field: CommandRejected.EventField, WasDropped: false } error
                 ? await rejections.ExplainAsync(error, target.Id, await GenerationAsync(caller, target), reference, cancellation)
                 : found;

@@ -84,6 +84,13 @@ internal sealed partial class SecretRedactor
     [GeneratedRegex("key|token|secret|auth|pass|credential|sign|cookie|session", AnyCase)]
     private static partial Regex SecretName { get; }
 
+    /// <summary>
+    /// Matches a value of <c>webhook-signature</c>, also if it is truncated or has JSON's escapes. Staff who may read responses,
+    /// but not replay events, could send the event again with it.
+    /// </summary>
+    [GeneratedRegex(@"v1,[A-Za-z0-9+/\\]{28,}=?")]
+    private static partial Regex Signature { get; }
+
     /// <summary>The redactor for the secrets that <paramref name="request"/> sends.</summary>
     public static SecretRedactor For(PostRequest request) => request.Decrypted?.Redactor ?? For(request.Settings);
 
@@ -107,7 +114,7 @@ internal sealed partial class SecretRedactor
         return new([.. secrets.Distinct(StringComparer.Ordinal).OrderByDescending(s => s.Length)]);
     }
 
-    /// <summary>Replaces every secret or fragment in <paramref name="text"/> with <see cref="Mark"/>.</summary>
+    /// <summary>Replaces every secret, fragment or signature in <paramref name="text"/> with <see cref="Mark"/>.</summary>
     public string Redact(string text)
     {
         foreach (var (secret, prefix) in _secrets)
@@ -120,7 +127,7 @@ internal sealed partial class SecretRedactor
             text = word.Replace(text, Mark);
         }
 
-        return _fragments.Redact(text);
+        return Signature.Replace(_fragments.Redact(text), $"v1,{Mark}");
     }
 
     /// <summary>The length of the non-secret prefix of <paramref name="value"/>, such as "Bearer ".</summary>

@@ -32,11 +32,31 @@ public sealed class ReaderViewTests
         Assert.Equal(rejected, ReaderView.Filter(rejected with { Lesson = new("1", "Title") }, new ClaimsPrincipal()));
     }
 
+    [Theory]
+    [InlineData("https://example.com/services/T0/secret", "https://example.com")]
+    [InlineData("https://example.com?sig=secret", "https://example.com")]
+    [InlineData("HTTP://Example.com:8080/secret", "http://example.com:8080")]
+    [InlineData("https://[2001:db8::1]:8443/secret", "https://[2001:db8::1]:8443")]
+    [InlineData("https://bücher.example/secret", "https://bücher.example")]
+    [InlineData("https://user:secret@example.com/", "https://example.com")]
+    [InlineData("secret", "")]
+    public void A_reader_gets_only_the_scheme_host_and_port_of_a_URL(string url, string shown)
+    {
+        var view = new SubscriptionView("a", 1, url, false, false, 1, Phase.Idle, 0, 0, 0, null, null, "node:4053")
+        {
+            OAuth = new OAuthView(url, "client", null),
+        };
+
+        var filtered = ReaderView.Filter(view, new ClaimsPrincipal());
+
+        Assert.Equal((shown, shown), (filtered.CallbackUrl, filtered.OAuth!.TokenUrl));
+    }
+
     [Fact]
     public void A_reader_gets_the_listed_fields_of_a_subscription_and_no_others()
     {
         var at = DateTimeOffset.UnixEpoch;
-        var listed = new SubscriptionView("a", 2, "https://example.com/", true, true, 3, Phase.Waiting, 4, 5, 6, at, new RetryView(1, 3, at, null), "node:4053")
+        var listed = new SubscriptionView("a", 2, "https://example.com", true, true, 3, Phase.Waiting, 4, 5, 6, at, new RetryView(1, 3, at, null), "node:4053")
         {
             Status = "parked",
             Problems = [new SubscriptionProblem(ProblemKind.Parked, "5 events could not be delivered.")],
@@ -48,7 +68,7 @@ public sealed class ReaderViewTests
             Transformation = "user",
             Filter = "score_percent >= `80`",
             ContactEmail = "ann@example.com",
-            OAuth = new OAuthView("https://example.com/token", "client", null),
+            OAuth = new OAuthView("https://login.example.com", "client", null),
             ClientCertificate = new CertificateView("CN=client", "CN=CA", at, ""),
             TrustedCa = [new CertificateView("CN=CA", "CN=CA", at, "")],
             PreviousSecretUntil = at,

@@ -214,7 +214,11 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         Assert.Equal(expected, setting.Shown(view));
         var forReaders = setting.Shown(ReaderView.Filter(view, new ClaimsPrincipal()));
         Assert.True(forReaders is not null, $"{nameof(ReaderView)} lacks {name}.");
-        Assert.Equal(expected, forReaders);
+        // ReaderViewTests checks how much of a URL is left.
+        if (name is not ("callback_url" or "oauth"))
+        {
+            Assert.Equal(expected, forReaders);
+        }
 
         var shown = await _node.GetAsync($"/v1/subscriptions/{id}");
         if (setting is TextSettingField)

@@ -14,8 +14,8 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <param name="Payload">The request body, before any transformation.</param>
 /// <param name="Attempts">The delivery attempts, oldest first.</param>
 /// <param name="Curl">
-/// A freshly signed curl command that posts the event to the subscription's current URL, which may not be the URL that received
-/// the event. It has a placeholder for the <c>Authorization</c> value.
+/// A curl command that posts the event to the subscription's current URL, which may not be the URL that received the event. It
+/// has a placeholder for the <c>Authorization</c> value. Only a caller who may replay events gets it freshly signed.
 /// </param>
 internal sealed record EventDetail(
     string EventId,
@@ -43,6 +43,10 @@ internal sealed record EventDetail(
     /// <summary>The PowerShell equivalent of the curl command.</summary>
     [JsonPropertyName("powershell")]
     public string PowerShell { get; init; } = "";
+
+    /// <summary>Set if the commands lack the subscription's signature, because the caller may not replay events.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SignatureOmitted { get; init; }
 
     /// <summary>A lesson's <c>completed_at</c> or another type's <c>timestamp</c>. Omitted for a notification.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -84,18 +84,18 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task A_reader_can_import_a_file_that_changes_nothing_and_is_told_that_nothing_was_confirmed()
+    public async Task Support_can_import_a_file_that_changes_nothing_and_is_told_that_nothing_was_confirmed()
     {
         const string Operator = "an-operator-key-of-at-least-32-characters";
-        const string Reader = "a-reader-key-of-at-least-32-characters";
+        const string Support = "a-support-key-of-at-least-32-characters";
         await using var node = await ApiNode.StartAsync(
             "--Webhook:ApiKeys:0:Name=ops", $"--Webhook:ApiKeys:0:Key={Operator}", "--Webhook:ApiKeys:0:Role=operator",
-            "--Webhook:ApiKeys:1:Name=audit", $"--Webhook:ApiKeys:1:Key={Reader}", "--Webhook:ApiKeys:1:Role=reader");
+            "--Webhook:ApiKeys:1:Name=audit", $"--Webhook:ApiKeys:1:Key={Support}", "--Webhook:ApiKeys:1:Role=support");
         const string Rows = $"id,callback_url\nsame,{Url}";
         var byOperator = await ImportAsync(node, Rows, "--key", Operator);
         Assert.DoesNotContain("cannot confirm", byOperator.Error, StringComparison.Ordinal);
 
-        var (code, output, error) = await ImportAsync(node, Rows, "--key", Reader);
+        var (code, output, error) = await ImportAsync(node, Rows, "--key", Support);
 
         Assert.Equal(0, code);
         Assert.Contains("1 unchanged", output, StringComparison.Ordinal);

@@ -44,7 +44,7 @@ public sealed class UnansweredQueryTests(SharedNode shared) : IClassFixture<Shar
     [InlineData(nameof(GetEvent))]
     [InlineData(nameof(GetSubscription))]
     public Task An_event_is_unavailable_if_a_message_times_out(string message) =>
-        AssertUnavailableAsync(message, (EventSearch search, string id) => search.GetAsync(id, "#3", default));
+        AssertUnavailableAsync(message, (EventSearch search, string id) => search.GetAsync(id, "#3", maySign: true, default));
 
     [Theory]
     [InlineData(nameof(GetHeldEvents), null)]

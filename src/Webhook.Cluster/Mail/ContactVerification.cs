@@ -34,9 +34,14 @@ internal sealed partial class ContactVerification(
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<Result<VerificationEmailSent>> SendEmailAsync(SubscriptionView view)
     {
-        if (!await IsNeededAsync(view) || MailRules.ParseAddress(view.ContactEmail!) is not { } address)
+        if (!await IsNeededAsync(view))
         {
             return Conflict("There is no contact address to verify.");
+        }
+
+        if (MailRules.ParseAddress(view.ContactEmail!) is not { } address)
+        {
+            return Conflict($"{view.ContactEmail} has unsupported characters, such as a curly apostrophe. Correct the address.");
         }
 
         if (await contacts.GetStatusAsync(view, default) == ContactStatus.Declined)

@@ -32,7 +32,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
 
     /// <summary>Sends <paramref name="mail"/> and returns the server's response.</summary>
     /// <exception cref="MailRefusedException">The server is working, but rejected this email.</exception>
-    /// <exception cref="MailServerException">The server is unavailable or misconfigured.</exception>
+    /// <exception cref="MailServerException">The server is unavailable or misconfigured, or sending failed.</exception>
     public async Task<string> SendAsync(MimeMessage mail, CancellationToken cancellationToken)
     {
         if (!isEnabled)
@@ -47,8 +47,9 @@ internal sealed class MailServer(MailOptions options, string publicUrl, bool isE
             isConnected = true;
             return await SubmitAsync(mail, cancellationToken);
         }
-        catch (Exception e) when (Describe(e) is { } error && !cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (e is not MailRefusedException && !cancellationToken.IsCancellationRequested)
         {
+            var error = Describe(e) ?? $"could not be used for this email ({e.GetType().Name}).";
             var advice = isConnected ? "" : AdviseOnTls(e);
             throw new MailServerException($"{options.Host}:{options.EffectivePort} {error}{advice}", e)
             {

@@ -6,6 +6,7 @@ using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Notifications;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Mail;
 
@@ -126,6 +127,13 @@ internal sealed partial class MailSweep(
                     _fault = e.Message;
                     return;
                 }
+                catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+                {
+                    LogEmailFailed(found.Subscription.Id, DatabaseFault.Describe(e));
+                    meter.CountEmail(EmailOutcome.Failed);
+                    scan.Count(EmailOutcome.Failed);
+                    _postponed[found.Subscription.Id] = Clock.GetUtcNow() + RetryDelay;
+                }
 
                 scan.DoneUpTo = found.Subscription.Id;
             }
@@ -172,9 +180,17 @@ internal sealed partial class MailSweep(
         }
 
         var status = await contacts.GetStatusAsync(view, cancellationToken);
-        var address = status == ContactStatus.Declined ? null : MailRules.ParseAddress(view.ContactEmail!);
+        var address = MailRules.ParseAddress(view.ContactEmail!);
+        var isWanted = status != ContactStatus.Declined;
         EmailOutcome? outcome = null;
-        if (address is not null)
+        if (isWanted && address is null)
+        {
+            // Earlier versions stored some addresses that cannot be sent to.
+            LogInvalidAddress(row.Id);
+            outcome = EmailOutcome.Refused;
+            meter.CountEmail(outcome.Value);
+        }
+        else if (isWanted && address is not null)
         {
             if (await links.IssueToContactAsync(view, MailWriter.LinkLifetime) is not { Value: { } link })
             {
@@ -302,6 +318,15 @@ internal sealed partial class MailSweep(
 
     [LoggerMessage(LogLevel.Warning, "Mail server timed out on the email for subscription {Id}; retrying in 15 minutes")]
     private partial void LogTimedOut(string id);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Cannot email the contact of subscription {Id}, because the address has unsupported characters; correct the address"
+    )]
+    private partial void LogInvalidAddress(string id);
+
+    [LoggerMessage(LogLevel.Warning, "Failed to process the email for subscription {Id}; retrying in 15 minutes: {Fault}")]
+    private partial void LogEmailFailed(string id, string fault);
 
     [LoggerMessage(LogLevel.Warning, "Email sweep failed; retrying in 1 minute: {Fault}")]
     protected override partial void LogFailure(string fault);

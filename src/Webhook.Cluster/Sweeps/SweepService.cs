@@ -22,6 +22,24 @@ public abstract class SweepService(TimeSpan interval, TimeProvider clock) : Back
 
     protected abstract void LogFailure(string fault);
 
+    /// <summary>
+    /// Logs a failure of one subscription's <paramref name="work"/>, which would otherwise end every run at that subscription.
+    /// An unavailable database still ends the run, because all other subscriptions would fail too.
+    /// </summary>
+    protected async ValueTask IsolateAsync(string id, Func<Task> work, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await work();
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested && !IsDatabaseUnavailable(e))
+        {
+            LogFailure($"subscription {id}: {DatabaseFault.Describe(e)}");
+        }
+
+        static bool IsDatabaseUnavailable(Exception e) => Database.IsFault(e) && !Database.IsCausedByRow(e);
+    }
+
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var pause = FirstDelay;

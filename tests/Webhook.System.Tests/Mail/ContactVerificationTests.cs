@@ -51,6 +51,32 @@ public sealed class ContactVerificationTests
     }
 
     [Fact]
+    public async Task A_stored_address_that_cannot_be_sent_to_is_named_as_the_problem()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await ApiNode.StartAsync(server.NodeSettings);
+        var view = await SetContactAsync(node, "ann@example.com") with { ContactEmail = "sean.o\u2019brien@example.com" };
+
+        var result = await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view);
+
+        Assert.Equal(CommandError.Conflict, result.Rejection?.Reason);
+        Assert.Contains("unsupported characters", result.Rejection!.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_error_of_the_mail_library_fails_only_its_email()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await ApiNode.StartAsync(server.NodeSettings);
+        await using var client = node.Services.GetRequiredService<Func<MailServer>>()();
+        using var unaddressed = new MimeKit.MimeMessage();
+
+        var failure = await Assert.ThrowsAsync<MailServerException>(() => client.SendAsync(unaddressed, default));
+
+        Assert.True(failure.WasConnected);
+    }
+
+    [Fact]
     public async Task Only_a_rejection_that_may_be_about_the_address_suggests_a_typo()
     {
         await using var server = await EximServer.StartAsync();

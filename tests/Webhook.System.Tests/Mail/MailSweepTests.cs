@@ -8,12 +8,14 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
 using MimeKit;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Mail;
@@ -221,6 +223,48 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         Assert.Equal(
             ["busy", "closing", "greylisted", "late", "quota", "relayed", "unverified"],
             _log.Collector.GetSnapshot().Select(line => line.GetStructuredStateValue("Id")));
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task A_stored_address_that_cannot_be_sent_to_is_refused_once_and_the_next_email_is_sent()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server);
+        await SuspendAsync(node, "a", endpoint, "a@example.com");
+        await SuspendAsync(node, "b", endpoint, "b@example.com");
+        var client = node.Services.GetRequiredService<SubscriptionClient>();
+        var view = (await client.AskAsync(new GetSubscription("a"), default)).Value!;
+        var region = new ScriptedRegion(
+            node, message => message is GetSubscription { SubscriptionId: "a" },
+            view with { ContactEmail = "sean.o\u2019brien@example.com" });
+        using var emails = CollectEmails(node);
+
+        await SweepAsync(node, 2 * Minute, region.CreateClient());
+        await SweepAsync(node, 18 * Minute, region.CreateClient());
+
+        Assert.Equal(["refused", "sent"], TakeOutcomes(emails));
+        Assert.Matches("subscription a.*correct the address", Assert.Single(_log.Collector.GetSnapshot()).Message);
+        Assert.Equal("b@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
+    }
+
+    [Fact]
+    public async Task An_unexpected_error_counts_as_failed_and_is_retried_while_the_next_email_is_sent()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server);
+        await SuspendAsync(node, "a", endpoint, "a@example.com");
+        await SuspendAsync(node, "b", endpoint, "b@example.com");
+        using var emails = CollectEmails(node);
+
+        await SweepAsync(node, 2 * Minute, ScriptedRegion.FailingFor(node, "a").CreateClient());
+        Assert.Equal(["failed", "sent"], TakeOutcomes(emails));
+        Assert.Equal("a", _log.LatestRecord.GetStructuredStateValue("Id"));
+
+        await SweepAsync(node, 18 * Minute);
+        Assert.Equal(["sent"], TakeOutcomes(emails));
     }
 
     [Fact]
@@ -511,9 +555,9 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     /// <summary>Runs one sweep with the clock advanced by <paramref name="later"/>.</summary>
-    private async Task SweepAsync(ApiNode node, TimeSpan later)
+    private async Task SweepAsync(ApiNode node, TimeSpan later, params object[] services)
     {
-        using var sweep = SweepOf(node, out var clock);
+        using var sweep = SweepOf(node, out var clock, services);
         clock.Later = later;
         await sweep.RunOnceAsync(CancellationToken.None);
     }
@@ -525,8 +569,8 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     private static List<string> TakeOutcomes(MetricCollector<long> emails) =>
         [.. emails.GetMeasurementSnapshot(clear: true).Where(e => e.Value > 0).Select(e => $"{e.Tags["outcome"]}")];
 
-    private MailSweep SweepOf(ApiNode node, out LaterClock clock) =>
-        ActivatorUtilities.CreateInstance<MailSweep>(node.Services, clock = new LaterClock(), _log);
+    private MailSweep SweepOf(ApiNode node, out LaterClock clock, params object[] services) =>
+        ActivatorUtilities.CreateInstance<MailSweep>(node.Services, [clock = new LaterClock(), _log, .. services]);
 
     private static void AssertLinkOpens(ApiNode node, MimeMessage mail, string id)
     {

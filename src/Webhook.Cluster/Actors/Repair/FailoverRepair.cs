@@ -45,7 +45,7 @@ internal sealed partial class FailoverRepair(
         _previous = [.. states];
         await Parallel.ForEachAsync(
             waiting, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
-            ResolveAsync);
+            (state, cancellation) => IsolateAsync(state.SubscriptionId, () => ResolveAsync(state, cancellation), cancellation));
     }
 
     public override Task StartAsync(CancellationToken cancellationToken)
@@ -58,7 +58,7 @@ internal sealed partial class FailoverRepair(
     /// <summary>
     /// Starts the next incarnation, which sharding may have forgotten. On this node, it takes over the state before it replies.
     /// </summary>
-    private async ValueTask ResolveAsync(KeptState state, CancellationToken cancellationToken)
+    private async Task ResolveAsync(KeptState state, CancellationToken cancellationToken)
     {
         if (!stopped.Contains(state))
         {

@@ -93,7 +93,7 @@ public sealed partial class RetentionSweep(
         }
     }
 
-    /// <summary>Returns once every subscription has replied or timed out. Each returned task ends with a reply.</summary>
+    /// <summary>Returns once every subscription has replied, failed or timed out. Each returned task ends with a reply.</summary>
     private async Task<IEnumerable<Task>> StartDeletionsAsync(
         IReadOnlyList<string> ids, DateTimeOffset endedBefore, CancellationToken cancellationToken)
     {
@@ -111,6 +111,10 @@ public sealed partial class RetentionSweep(
             catch (TimeoutException)
             {
                 LogTimedOut(id);
+            }
+            catch (Exception e) when (!cancellation.IsCancellationRequested)
+            {
+                LogDeletionFailed(id, DatabaseFault.Describe(e));
             }
         });
         return deletions;
@@ -135,4 +139,7 @@ public sealed partial class RetentionSweep(
         "Subscription {Id}: deletion of expired payloads was not confirmed within 1 minute; the next sweep will retry"
     )]
     private partial void LogTimedOut(string id);
+
+    [LoggerMessage(LogLevel.Warning, "Subscription {Id}: failed to delete expired payloads; the next sweep will retry: {Fault}")]
+    private partial void LogDeletionFailed(string id, string fault);
 }

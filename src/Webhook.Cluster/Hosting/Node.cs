@@ -41,19 +41,15 @@ public static partial class Node
             }
             catch (OperationCanceledException) when (node.Lifetime.ApplicationStopping.IsCancellationRequested)
             {
-                // A shutdown signal arrived during startup.
-                await node.StopAsync();
-                return 0;
+                // A shutdown signal arrived during startup, or a background service crashed.
+                return await HostShutdown.WaitAsync(node) ? 0 : 1;
             }
 
             var system = node.Services.GetRequiredService<ActorSystem>();
             Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => LogReady(node));
             var shutdown = CoordinatedShutdown.Get(system);
             ExitRules.LimitShutdown(shutdown);
-            var hasCrashed = false;
-            using var stopping = node.Lifetime.ApplicationStopping.Register(() => hasCrashed = HasCrashedService(node));
-            await node.WaitForShutdownAsync();
-            await TelemetrySetup.ShutDownAsync(node.Services);
+            var isClean = await HostShutdown.WaitAsync(node);
             if (shutdown.ShutdownReason is AnotherNodeReason or StoppedActorReason)
             {
                 Console.Error.WriteLine(shutdown.ShutdownReason);
@@ -61,7 +57,7 @@ public static partial class Node
 
             // The exit code is nonzero if the node was downed or a background service crashed, so that the process supervisor
             // restarts the node.
-            return shutdown.ShutdownReason is { ExitCode: not 0 and var code } ? code : hasCrashed ? 1 : 0;
+            return shutdown.ShutdownReason is { ExitCode: not 0 and var code } ? code : isClean ? 0 : 1;
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
@@ -202,10 +198,6 @@ public static partial class Node
 
         return (options, warnings);
     }
-
-    /// <summary>Whether a background service has thrown, which makes the host stop.</summary>
-    private static bool HasCrashedService(WebApplication node) =>
-        node.Services.GetServices<IHostedService>().Any(service => service is BackgroundService { ExecuteTask.IsFaulted: true });
 
     /// <summary>An archive contains its own runtime, which the machine's package manager neither lists nor patches.</summary>
     internal static void LogVersions(ILogger log) => log.LogInformation(

@@ -74,8 +74,8 @@ internal sealed class OutboxDispatcher(
         await base.StopAsync(cancellationToken).ConfigureAwait(false);
         if (_leasedAt is not null)
         {
-            // A session that outlasted the host's timeout could still record receipts.
-            if (_checkpoints is not null && ExecuteTask is { IsCompleted: true })
+            // A session that outlasted the host's timeout, or another loop's crash, could still record receipts.
+            if (_checkpoints is not null && ExecuteTask is { IsCompletedSuccessfully: true })
             {
                 await _checkpoints.FinishAsync(token => table.TryLeaseAsync(_owner, token), cancellationToken)
                     .ConfigureAwait(false);
@@ -101,7 +101,7 @@ internal sealed class OutboxDispatcher(
         OutboxMetrics.StartCounters();
         var purge = table.Kept is null ? Task.CompletedTask : PurgeAsync(stoppingToken);
         Task[] loops = [RunAsync(stoppingToken), OutboxMetrics.MeasureAsync(table, logger, stoppingToken), purge];
-        return Task.WhenAll(loops);
+        return BackgroundLoops.WaitAsync(loops, stoppingToken);
     }
 
     private async Task PurgeAsync(CancellationToken stopping)

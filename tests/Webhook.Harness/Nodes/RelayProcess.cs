@@ -59,9 +59,15 @@ public sealed class RelayProcess : IDisposable
     public void Kill() => _process.Kill();
 
     /// <summary>Sends SIGTERM, and returns the exit code.</summary>
-    public async Task<int> StopAsync()
+    public Task<int> StopAsync()
     {
         _process.Send(Signal.Terminate);
+        return ExitedAsync();
+    }
+
+    /// <summary>Waits until the relay has exited, and returns the exit code.</summary>
+    public async Task<int> ExitedAsync()
+    {
         await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
         return _process.ExitCode;
     }

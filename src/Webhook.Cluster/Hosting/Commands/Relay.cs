@@ -60,10 +60,10 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
         _dispatcher.Dispose();
     }
 
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(WatchClusterAsync(stoppingToken), StartDispatcherAsync(stoppingToken));
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) => BackgroundLoops.WaitAsync(
+        [WatchClusterAsync(stoppingToken), RunDispatcherAsync(stoppingToken), LogWhenReadyAsync(stoppingToken)], stoppingToken);
 
-    private async Task StartDispatcherAsync(CancellationToken stopping)
+    private async Task RunDispatcherAsync(CancellationToken stopping)
     {
         LogConnecting(_settings.Database.Description);
         string? logged = null;
@@ -79,6 +79,12 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
         }
 
         await _dispatcher.StartAsync(CancellationToken.None);
+        // The host does not know the dispatcher, and would not notice its crash.
+        await _dispatcher.ExecuteTask!.WaitAsync(stopping);
+    }
+
+    private async Task LogWhenReadyAsync(CancellationToken stopping)
+    {
         while (Problem is not null)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(100), stopping);

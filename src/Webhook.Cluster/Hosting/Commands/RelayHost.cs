@@ -36,7 +36,7 @@ internal static class RelayHost
         }
         catch (OperationCanceledException) when (host.Lifetime.ApplicationStopping.IsCancellationRequested)
         {
-            // A shutdown signal arrived during startup.
+            // A shutdown signal arrived during startup, or a background service crashed.
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
@@ -44,7 +44,10 @@ internal static class RelayHost
             throw new InvalidSettingsException($"Cannot listen on the URL in --listen: {e.Message}");
         }
 
-        await host.WaitForShutdownAsync();
+        if (!await HostShutdown.WaitAsync(host))
+        {
+            throw new InvalidOperationException("The relay stopped because a background service failed. Its log has the cause.");
+        }
     }
 
     private static WebApplication Create(RelaySettings settings)

@@ -26,6 +26,10 @@ public static class DatabaseTls
             (true, true) => ("ssl-ca", "ssl-mode=VERIFY_CA", "ssl-mode=REQUIRED", "ssl-mode=DISABLED"),
         };
         var target = isUrl ? "the URL's parameters" : "the connection string";
+        var mariaDb = failure is MySqlException
+            ? "the certificate that MariaDB 11.4 and newer generate is refused because it cannot be verified safely, so give "
+                + "such a server a certificate from a CA; "
+            : "";
         return failure switch
         {
             NpgsqlException { InnerException: AggregateException { InnerException: { } first } } => Describe(first, isUrl),
@@ -38,9 +42,10 @@ public static class DatabaseTls
             // The drivers' own checks do not say which test the certificate failed.
             DbException { InnerException: AuthenticationException } =>
                 "TLS handshake failed; the server's certificate must have this host name, must not have expired, and must be "
-                    + $"from a trusted root CA; for a private CA, add {ca}={CaFile} to {target}; if that CA's certificates lack "
-                    + $"the host name, as on Cloud SQL, also use {verifyCa}, which still verifies the server against that file; "
-                    + $"as a last resort, use {require} instead of both, which encrypts but accepts any server",
+                    + $"from a trusted root CA; {mariaDb}for a private CA, add {ca}={CaFile} to {target}; if that CA's "
+                    + $"certificates lack the host name, as on Cloud SQL, also use {verifyCa}, which still verifies the server "
+                    + $"against that file; as a last resort, use {require} instead of both, which encrypts but accepts any "
+                    + "server",
             NpgsqlException { InnerException: { } inner } when IsUnreadableFile(inner) =>
                 $"TLS handshake failed: cannot read a certificate; check {ca} and any client certificate",
             NpgsqlException { InnerException: null, SqlState: null } or MySqlException { InnerException: null, SqlState: null }

@@ -9,19 +9,14 @@ using MySqlConnector;
 
 namespace Webhook.Persistence.MySql;
 
-/// <summary>
-/// Replaces MySqlConnector's check of <c>SSL CA</c>. The driver verifies only the last certificate of the server's chain, so it
-/// accepts a forged certificate that is followed by the CA's. It also cannot exclude the machine's CAs.
-/// </summary>
+/// <summary>Replaces MySqlConnector's check of <c>SSL CA</c>, which cannot exclude the machine's CAs.</summary>
 public static class MySqlCaFile
 {
     private static readonly ConcurrentDictionary<string, (string, RemoteCertificateValidationCallback?)> Cache = new();
 
     /// <summary>Returns a connection string that must only be used with the callback, which is null without a CA file.</summary>
     /// <param name="connectionString">The connection string, with the shared defaults.</param>
-    /// <param name="isStrict">
-    /// Whether to refuse expired certificates, and the machine's CAs even with <c>VerifyFull</c>. The driver accepts both.
-    /// </param>
+    /// <param name="isStrict">Whether to refuse the machine's CAs even with <c>VerifyFull</c>, unlike the driver.</param>
     public static (string Text, RemoteCertificateValidationCallback? Validate) Extract(string connectionString, bool isStrict)
     {
         var settings = new MySqlConnectionStringBuilder(connectionString);
@@ -62,7 +57,6 @@ public static class MySqlCaFile
             }
 
             chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
-            chain.ChainPolicy.VerificationFlags = isStrict ? default : X509VerificationFlags.IgnoreNotTimeValid;
             return BuildChain(chain, server, Read(path)) ? true : throw CreateFailure(chain);
         }
     }
@@ -103,7 +97,13 @@ public static class MySqlCaFile
     private static ServerCertificateException CreateFailure(X509Chain chain)
     {
         var status = chain.ChainStatus.FirstOrDefault().Status;
-        var advice = status == X509ChainStatusFlags.PartialChain ? "; the file must contain the server's root CA" : "";
+        var advice = status switch
+        {
+            X509ChainStatusFlags.PartialChain => "; the file must contain the server's root CA",
+            X509ChainStatusFlags.NotTimeValid =>
+                "; that certificate or its CA has expired or is not valid yet, so renew it, or correct this machine's clock",
+            _ => "",
+        };
         return new ServerCertificateException($"the CA file does not verify the server's certificate ({status}){advice}");
     }
 

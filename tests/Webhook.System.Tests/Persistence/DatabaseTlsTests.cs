@@ -58,7 +58,7 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
     // OnlyNode: a connection string keeps MySqlConnector's meaning, as the manual warns.
     [InlineData(DatabaseProvider.MySql, Certificate.FromMachineCa, Accepts.OnlyNode, Accepts.Both)]
     [InlineData(DatabaseProvider.MySql, Certificate.FromUnknownCa, Accepts.Neither, Accepts.Neither)]
-    [InlineData(DatabaseProvider.MySql, Certificate.Expired, Accepts.OnlyNode, Accepts.Neither)]
+    [InlineData(DatabaseProvider.MySql, Certificate.Expired, Accepts.Neither, Accepts.Neither)]
     [InlineData(DatabaseProvider.MySql, Certificate.Forged, Accepts.Neither, Accepts.Neither)]
     public async Task Verifying_modes_accept_only_the_promised_certificates(
         string provider, Certificate certificate, Accepts withCaFile, Accepts withoutCaFile)
@@ -251,11 +251,30 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task MySQL_CA_file_without_a_mode_does_not_excuse_an_expired_certificate()
+    public async Task MySQL_CA_file_does_not_excuse_an_expired_certificate_in_any_verifying_mode()
     {
         await StartAsync(DatabaseProvider.MySql, Certificate.Expired);
+        var caFile = Save("ca.pem", _root.Pem);
 
-        Assert.Matches("NotTimeValid", await MigrateRemoteAsync("db", $"SSL CA={Save("ca.pem", _root.Pem)}"));
+        Assert.Matches("expired.*renew", await MigrateRemoteAsync("db", $"SSL CA={caFile}"));
+        foreach (var mode in (string[])["VerifyCA", "VerifyFull"])
+        {
+            var options = $"SSL Mode={mode};SSL CA={caFile}";
+            Assert.Matches("expired.*renew", await ConnectNodeAsync(options));
+            Assert.Matches("expired.*renew", await RunAsync(
+                "outbox", "erase", "--id=1", "--yes", $"--database={_database.ConnectionString};{options}"));
+        }
+    }
+
+    /// <summary>To the driver, the certificate that MariaDB generates is one from an unknown CA.</summary>
+    [Fact]
+    public async Task Error_for_an_untrusted_MariaDB_advises_a_certificate_from_a_CA_before_a_weaker_mode()
+    {
+        await StartAsync(DatabaseProvider.MySql, Certificate.FromUnknownCa);
+        const string Advice = @"^[^=]*MariaDB 11\.4[^=]*certificate from a CA";
+
+        Assert.Matches(Advice, await ConnectNodeAsync("SSL Mode=VerifyFull"));
+        Assert.Matches(Advice, await RunOutboxAsync(OwnName, "ssl-mode=VERIFY_IDENTITY"));
     }
 
     private Task<string?> MigrateRemoteAsync(string hosts, string options) =>

@@ -122,10 +122,7 @@ internal static class ResponseReader
             _ => "",
         };
         return new EndpointResponse(
-            (int)response.StatusCode, Truncation.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, response.HeaderOf, scheme)
-        {
-            HasOtherTypes = EventTypeList.SelectsOthers(request.Settings.EventTypes),
-        };
+            (int)response.StatusCode, Truncation.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, response.HeaderOf, scheme);
     }
 
     private static string HeaderOf(this HttpResponseMessage response, string name) =>

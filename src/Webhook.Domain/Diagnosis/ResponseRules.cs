@@ -15,9 +15,6 @@ public sealed record EndpointResponse(int Status, string Body, bool IsPage, Func
 {
     private readonly string _challenge = Header("WWW-Authenticate");
 
-    /// <summary>Whether the subscription has selected a type besides lessons, which a suggested expression must handle.</summary>
-    public bool HasOtherTypes { get; init; }
-
     /// <summary>Whether the body or the <c>WWW-Authenticate</c> header contains any of <paramref name="signs"/>.</summary>
     internal bool Contains(params ReadOnlySpan<string> signs)
     {
@@ -124,12 +121,10 @@ public static partial class ResponseRules
         (response => response.Contains("Your client does not have permission to get URL"), ErrorKind.EndpointSetup,
             "The service requires cloud IAM authentication. Allow unauthenticated requests, and verify webhook signatures "
             + "instead."),
-        (response => response.HasOtherTypes && ExpectsChatMessage(response), ErrorKind.EndpointSetup,
-            "The endpoint expects its own message format. Add a payload transformation, such as "
-            + "{text: join(' ', [type, user.name || ''])}. Discord uses “content” instead of “text”."),
+        // Suggests no expression: in a service's usual text field, a learner's name could mention everyone or plant a link.
         (ExpectsChatMessage, ErrorKind.EndpointSetup,
-            "The endpoint expects its own message format. Add a payload transformation, such as "
-            + "{text: join(' completed ', [user.name, lesson.title])}. Discord uses “content” instead of “text”."),
+            "The endpoint expects its own message format. Add a payload transformation, as shown under “Post a chat message” "
+            + "in the docs."),
         (response => response.Scheme is not null && response.Contains(
                 "token expired", "token has expired", "token is expired", "jwt expired", "TokenExpired", "ExpiredToken"),
             ErrorKind.WrongAuthorization, "The token in the Authorization header has expired. Use a long-lived token."),

@@ -149,12 +149,12 @@ public sealed class ResponseRulesTests
     }
 
     [Fact]
-    public void The_transformation_for_a_chat_service_reads_the_type_if_other_types_are_selected()
+    public void A_chat_service_gets_the_guides_recipe_instead_of_an_expression_that_allows_markup()
     {
         var response = new EndpointResponse(400, "no_text", false, _ => "", null);
 
-        AssertExplains(response, ErrorKind.EndpointSetup, "lesson.title");
-        AssertExplains(response with { HasOtherTypes = true }, ErrorKind.EndpointSetup, "[type, ");
+        AssertExplains(response, ErrorKind.EndpointSetup, "Post a chat message");
+        Assert.DoesNotContain("user.name", ResponseRules.Explain(response)?.Advice, StringComparison.Ordinal);
     }
 
     private static void AssertExplains(EndpointResponse answer, ErrorKind kind, string advice)

@@ -23,23 +23,34 @@ public class PayloadTransformerTests
     public void It_selects_and_renames(string expression, string expected) =>
         Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload)));
 
-    [Theory]
-    [InlineData("Transform the payload")]
-    [InlineData("Post a chat message")]
-    public void The_guide_for_receivers_shows_an_expression_with_its_result(string heading)
+    [Fact]
+    public void The_guide_for_receivers_shows_an_expression_with_its_result()
     {
-        var example = GuideText.Section(heading).Code;
+        var example = GuideText.Section("Transform the payload").Code;
         Assert.Equal(example[1].Trim(), TextOf(PayloadTransformer.Transform(example[0].Trim(), SampleLesson.Payload)));
     }
 
-    [Fact]
-    public void The_recipe_for_Teams_attaches_an_Adaptive_Card_with_the_message()
+    /// <summary>Slack reads no markup in a <c>plain_text</c> object, and Teams reads none in a <c>TextRun</c>.</summary>
+    [Theory]
+    [InlineData(0, "plain_text", "$.blocks[0].text")]
+    [InlineData(1, "TextRun", "$.attachments[0].content.body[0].inlines[0]")]
+    public void The_chat_recipes_put_names_and_titles_only_into_plain_text(int recipe, string type, string path)
     {
-        var recipe = GuideText.Section("Post a chat message").Code[2].Trim();
-        var message = JsonNode.Parse(TextOf(PayloadTransformer.Transform(recipe, SampleLesson.Payload)))!;
-        var card = message["attachments"]![0]!["content"]!;
-        Assert.Equal("AdaptiveCard", (string?)card["type"]);
-        Assert.Equal("Sample Sampleson completed A Sample Lesson", (string?)card["body"]![0]!["text"]);
+        var expression = GuideText.Section("Post a chat message").Code[recipe].Trim();
+
+        var message = JsonNode.Parse(TextOf(PayloadTransformer.Transform(expression, SampleLesson.Payload)));
+
+        var text = Assert.Single(ValuesIn(message), value => value.ToString().Contains("Sample", StringComparison.Ordinal));
+        Assert.Equal("Sample Sampleson completed A Sample Lesson", (string?)text);
+        Assert.Equal((type, path), ((string?)text.Parent!["type"], text.Parent.GetPath()));
+
+        static IEnumerable<JsonNode> ValuesIn(JsonNode? node) => node switch
+        {
+            JsonObject fields => fields.SelectMany(field => ValuesIn(field.Value)),
+            JsonArray items => items.SelectMany(ValuesIn),
+            null => [],
+            _ => [node],
+        };
     }
 
     [Theory]

@@ -75,7 +75,7 @@ public sealed class CertificateSettingsTests
         async Task<string> ImportAsync(JsonElement page)
         {
             await File.WriteAllTextAsync(export, JsonNode.Parse($"{page}")!["subscriptions"]!.ToJsonString());
-            var (_, output, error) = await CommandRunner.RunAsync(["subscription", "import", export, .. url]);
+            var (_, output, error) = await CommandRunner.RunAsync(["subscription", "import", export, "--apply-state", .. url]);
             return output + error;
         }
     }

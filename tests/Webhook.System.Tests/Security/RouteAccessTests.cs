@@ -53,6 +53,7 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/outboxes/{id}/retire", "operator"),
         ("POST /v1/rejections/resolve", "operator"),
         ("PUT /v1/subscriptions/{id}", "operator"),
+        ("POST /v1/subscriptions/{id}/check-export", "operator"),
         ("POST /v1/subscriptions/{id}/confirm", "operator"),
         ("POST /v1/subscriptions/{id}/contact/verify", "operator"),
         ("POST /v1/subscriptions/{id}/drop", "operator"),

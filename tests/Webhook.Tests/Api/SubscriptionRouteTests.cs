@@ -68,6 +68,8 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
         new("POST", "/contact/verify", """{"email":"it@example.com"}""", NotFound, Cancelled),
         new("POST", "/validate", Settings, "204", "204"),
         new("POST", "/dry-run", Settings, "200", "200"),
+        new("POST", "/check-export?fingerprint=fp-0123456789abcdef-0123456789abcdef", Settings, NotFound, "200"),
+        new("POST", "/check-export?fingerprint=damaged", Settings, "422 invalid", "422 invalid"),
         new("POST", "/confirm", null, NotFound, "200"),
         new("POST", "/preview", """{"transformation":"user"}""", NotFound, "200"),
         new("POST", "/preview", """{"transformation":"user","event":"sent"}""", NotFound, "200"),

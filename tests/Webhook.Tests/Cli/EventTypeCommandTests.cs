@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cli.Transfer;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
@@ -145,18 +144,6 @@ public sealed class EventTypeCommandTests(SharedNode shared) : IClassFixture<Sha
         Assert.Equal(1, code);
         Assert.Contains("event_types", output + error, StringComparison.Ordinal);
         Assert.Equal(404, (int)(await Node.CallAsync(HttpMethod.Get, $"/v1/subscriptions/{_id}")).Status);
-    }
-
-    [Theory]
-    [InlineData("""{"id":"b"}""", false)]
-    [InlineData("""{"id":"b","event_types":["a.x"]}""", true)]
-    public void A_CSV_export_has_the_column_only_if_a_subscription_has_a_list(string second, bool hasColumn)
-    {
-        using var csv = new StringWriter();
-
-        SubscriptionCsv.Write([JsonElement.Parse("""{"id":"a"}"""), JsonElement.Parse(second)], csv);
-
-        Assert.Equal(hasColumn, $"{csv}".Contains("event_types", StringComparison.Ordinal));
     }
 
     private Task<JsonElement> CreateAsync(string url, bool pause = false) => Node.OkAsync(

@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Text.Json;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
@@ -45,6 +47,13 @@ internal static class SettingsEndpoints
                     + "new host that would get stored credentials. Nothing is saved, and the subscription need not exist.")
             .Accepts<PutBody>("application/json").Produces<SettingsDryRun>()
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).WithMetadata(new SuccessLogLevel(LogLevel.Debug));
+        routes.MapPost("/{id}/check-export", CheckExportAsync)
+            .WithName("CheckExport").WithSummary("Check whether a subscription has changed since an export")
+            .WithDescription(
+                "Compares the subscription with the `fingerprint` of its exported row, and with the secrets in the body of a "
+                    + "`PUT`, which may be `{}`. Nothing is saved.")
+            .Accepts<PutBody>("application/json").Produces<ExportCheck>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).WithMetadata(new SuccessLogLevel(LogLevel.Debug));
         routes.MapPost("/{id}/preview", PreviewAsync)
             .WithName("PreviewTransformation").Requires(Operation.Preview)
             .WithSummary("Preview a payload transformation")
@@ -78,6 +87,19 @@ internal static class SettingsEndpoints
     {
         var (change, problem) = await PutBody.ReadAsync(id, context);
         return problem ?? ApiResults.From(await settings.DryRunAsync(id, change, context.RequestAborted));
+    }
+
+    private static async Task<IResult> CheckExportAsync(
+        string id, HttpContext context, SubscriptionExporter exporter,
+        [Description("The `fingerprint` of the subscription's row in an export.")] string fingerprint)
+    {
+        if (ExportFingerprint.Parse(fingerprint) is not { } exported)
+        {
+            return Problem.Invalid(ExportFingerprint.Field, "Expected the fingerprint of a row in an export.");
+        }
+
+        var (change, problem) = await PutBody.ReadAsync(id, context);
+        return problem ?? ApiResults.From(await exporter.CheckAsync(id, exported, change, context.RequestAborted), Results.Ok);
     }
 
     private static async Task<IResult> PreviewAsync(string id, HttpContext context, Caller caller, EventOperations events)

@@ -194,7 +194,30 @@ public sealed class ImportCommandTests(SharedNode shared) : IClassFixture<Shared
         await PutAsync(node, "tokens", new { callback_url = Url, oauth = new { token_url = Url, client_id = "new", client_secret = "hunter2" } });
         var json = await ExportAsync(node, "--output", "json");
         await PutAsync(node, "tokens", new { oauth = new { client_id = "former", client_secret = "hunter1" } });
-        Assert.Matches("(?s)secrets again.*tokens.*oauth.client_secret", (await ImportAsync(node, json)).Output);
+        var (_, output, _) = await ImportAsync(node, json, "--apply-state");
+        Assert.Matches("(?s)secrets again.*tokens.*oauth.client_secret", output);
+    }
+
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task A_fingerprint_outlasts_a_restart_and_differs_in_a_cluster_with_another_key()
+    {
+        using var data = new TempFolder();
+        var settings = new { callback_url = Url, authorization = "Bearer hunter2", contact_email = "old@example.com" };
+        string csv;
+        await using (var first = await ApiNode.StartAsync(data))
+        {
+            await PutAsync(first, "signed", settings);
+            csv = await ExportAsync(first);
+        }
+
+        await using var node = await ApiNode.StartAsync(data);
+        var (code, _, error) = await ImportAsync(node, csv.Replace("old@", "new@", StringComparison.Ordinal));
+        Assert.True(code == 0, error);
+
+        await using var other = await ApiNode.StartAsync();
+        await PutAsync(other, "signed", settings);
+        Assert.NotEqual(csv, await ExportAsync(other));
     }
 
     private static Task<JsonElement> PutAsync(ApiNode node, string id, object settings) =>

@@ -83,6 +83,14 @@ internal sealed class Recoverer(
         }
 
         await PauseAsync();
+        foreach (var id in _report.Unlinked.Except(_report.Missing).ToList())
+        {
+            if (await HasLeftAsync(id))
+            {
+                _report.Unlinked.Remove(id);
+            }
+        }
+
         return _report;
     }
 
@@ -204,6 +212,18 @@ internal sealed class Recoverer(
         }
 
         _report.Unlinked.Add(id);
+    }
+
+    /// <summary>Whether the customer is cancelled or removed, and so must not get a new link.</summary>
+    private async Task<bool> HasLeftAsync(string id)
+    {
+        if (await TrySendAsync(() => api.GetAsync(ApiPath.ForSubscription(id))) is { } view)
+        {
+            return view.GetProperty("phase").GetString() == nameof(Phase.Cancelled);
+        }
+
+        // The id was only invited, unless the customer both signed up and left after the backup.
+        return _report.History.FindLost(id).Exists(change => change.Change is AuditNames.Cancel or AuditNames.RemoveCustomer);
     }
 
     /// <summary>Finds the erasure's events that are still queued or parked, because the list lacks their learner.</summary>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Webhook.Cli.Transfer;
+using Webhook.Domain;
 
 namespace Webhook.Cli.Recovery;
 
@@ -9,6 +10,8 @@ internal sealed record RecoveryInput(
 {
     private const string StandardInput = "-";
     private const int MaxFileBytes = 256 * 1024 * 1024;
+
+    public ImportFile? Export { get; } = AddRemovals(Export);
 
     /// <exception cref="RecoveryException">A file is missing or malformed.</exception>
     public static RecoveryInput Read(string? export, string? auditLog, string? learners)
@@ -38,6 +41,26 @@ internal sealed record RecoveryInput(
                 "--audit: The file is incomplete, or is not the output of \"webhook audit list --all --output json\". If you "
                     + "have no such file, omit the option.");
         }
+    }
+
+    /// <summary>Makes a JSON export remove each setting that it shows as not set. An empty CSV cell changes nothing.</summary>
+    private static ImportFile? AddRemovals(ImportFile? export)
+    {
+        if (export is not { IsFromJson: true })
+        {
+            return export;
+        }
+
+        foreach (var row in export.Rows.Where(row => row.IsExported))
+        {
+            // old data: 0.22
+            // These exports omit the field if there is no list.
+            row.Fields.TryAdd(EventTypeList.Field, null);
+            // A page that was saved from the API has only the secrets' flags.
+            ImportSecrets.AddRemovals(row.Fields);
+        }
+
+        return export;
     }
 
     /// <summary>Honors a byte order mark, because Windows PowerShell redirects output as UTF-16.</summary>

@@ -10,6 +10,7 @@ using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cli;
+using Webhook.Cli.Recovery;
 using Webhook.Cli.Transfer;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
@@ -136,6 +137,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     public static TheoryData<string> Settings => [.. Names];
 
+    public static TheoryData<string> Removable => [.. Names.Except(NotOptional)];
+
     public static TheoryData<string> Numbers => [.. SettingsTable.All.OfType<SettingField<int?>>().Select(number => number.Name)];
 
     private static IEnumerable<string> Names => SettingsTable.All.Select(setting => setting.Name);
@@ -250,10 +253,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         var hasSecret = $"{SampleOf(name)}".Contains(Hidden, StringComparison.Ordinal) || SampleOf(name).ContainsKey("client_key");
         foreach (var (isJson, withSecrets) in new[] { (false, false), (true, false), (true, true) })
         {
-            using var output = new MemoryStream();
-            await ExportCommand.WriteAsync(_api, _throttle, output, isJson, withSecrets);
-            var file = ImportFile.Parse(output.ToArray());
-            file = file with { Rows = [file.Rows.Single(row => ImportPlan.IdOf(row) == id)] };
+            var file = await ExportAsync(id, isJson, withSecrets);
+            Assert.False(file.Rows[0].IsEdited, $"A file does not keep {name} as the node exports it.");
             var importer = new Importer(_api, _throttle, discard: false, TextWriter.Null) { AppliesExportedState = true };
             if (!withSecrets)
             {
@@ -273,6 +274,59 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
             }
 
             Assert.Equal(expected, await ReadAsync(id));
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Settings))]
+    public async Task A_setting_changes_the_fingerprint_and_so_does_another_secret(string name)
+    {
+        var id = await CreateBlankAsync();
+        var blank = await ReadFingerprintAsync();
+        await PutAsync(id, SampleOf(name));
+        var first = await ReadFingerprintAsync();
+        Assert.NotEqual(blank, first);
+
+        var sample = SampleOf(name).ToJsonString();
+        await PutAsync(id, JsonNode.Parse(sample.Replace(Hidden, "hunter33", StringComparison.Ordinal))!.AsObject());
+        Assert.Equal(sample.Contains(Hidden, StringComparison.Ordinal), first != await ReadFingerprintAsync());
+
+        async Task<ExportFingerprint?> ReadFingerprintAsync() => (await ExportAsync(id, isJson: false)).Rows[0].Fingerprint;
+    }
+
+    [Theory]
+    [MemberData(nameof(Removable))]
+    public async Task A_recovery_removes_a_setting_only_if_a_JSON_export_shows_it_as_not_set(string name)
+    {
+        var id = await CreateBlankAsync();
+        var csv = await ExportAsync(id, isJson: false);
+        var page = (await _node.GetAsync($"/v1/export?after={id[..^1]}")).GetProperty("subscriptions")[0];
+        // 0.22.0 omits this field if it is not set.
+        var older = await ExportAsync(id, isJson: true, withSecrets: true);
+        older.Rows[0].Fields.Remove("event_types");
+        older.Rows[0].Fields.Remove("fingerprint");
+        var fromApi = ImportFile.Parse(Encoding.UTF8.GetBytes($"[{page}]"));
+        ImportFile[] exports = [await ExportAsync(id, isJson: true), older, fromApi];
+
+        await PutAsync(id, SampleOf(name));
+        var expected = await ReadAsync(id);
+        await RecoverAsync(await ExportAsync(id, isJson: true));
+        await RecoverAsync(csv);
+        Assert.Equal(expected, await ReadAsync(id));
+
+        foreach (var export in exports)
+        {
+            await PutAsync(id, SampleOf(name));
+            await RecoverAsync(export);
+            Assert.True(await IsUnsetAsync(id, name), $"A recovery keeps {name}, although the export shows it as not set.");
+        }
+
+        async Task RecoverAsync(ImportFile export)
+        {
+            var importer = new Importer(_api, _throttle, discard: false, TextWriter.Null) { IsRecovery = true };
+            var plans = await importer.PlanAsync(new RecoveryInput(export, null, null).Export!);
+            await importer.ApplyAsync(plans, checkForChanges: false);
+            Assert.Null(plans[0].Error);
         }
     }
 
@@ -541,6 +595,15 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         await PutAsync(id, SampleOf(name));
         Assert.NotEqual(before, await ReadAsync(id));
         return id;
+    }
+
+    /// <summary>Exports all subscriptions, and returns the file with only this subscription's row.</summary>
+    private async Task<ImportFile> ExportAsync(string id, bool isJson, bool withSecrets = false)
+    {
+        using var output = new MemoryStream();
+        await ExportCommand.WriteAsync(_api, _throttle, output, isJson, withSecrets);
+        var file = ImportFile.Parse(output.ToArray());
+        return file with { Rows = [file.Rows.Single(row => ImportPlan.IdOf(row) == id)] };
     }
 
     private Task<JsonElement> PutAsync(string id, JsonObject body) => _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", body.ToJsonString());

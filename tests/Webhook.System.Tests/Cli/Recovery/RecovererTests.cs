@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using LinqToDB.Data;
 using Microsoft.AspNetCore.Builder;
@@ -51,7 +52,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         Assert.Contains("subscription_id = 'dropped' AND event_id IN ('after-backup')", output, StringComparison.Ordinal);
         Assert.DoesNotContain("ann@", output, StringComparison.Ordinal);
         Assert.Matches(@"(?s)new link[^\n]*\n  invited\s.*  unlinked\s", output);
-        Assert.DoesNotContain("moved", report.Unlinked);
+        Assert.Empty(report.Unlinked.Intersect(["moved", "removed", "cancelled", "came-and-went"]));
         var revocations = node.Services.GetRequiredService<LinkRevocations>();
         foreach (var id in new[] { "unlinked", "invited", "transferred", "moved" })
         {
@@ -80,8 +81,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         var (report, _) = await RecoverAsync(node, export: null, incident.AuditLog, learners: null);
 
         Assert.Equal(
-            ["cancelled", "changed-late", "dropped", "dropped-many", "erased", "moved", "paused", "resumed", "rotated",
-                "transferred"],
+            ["cancelled", "changed-late", "dropped", "dropped-many", "erased", "lessons-again", "moved", "paused", "resumed",
+                "rotated", "transferred"],
             report.Paused);
         Assert.Equal(["returned", "signed-up", "signed-up-late"], report.Missing);
         Assert.True(report.HasOpenSteps);
@@ -97,6 +98,24 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         Assert.Equal(
             ["changed-late", "dropped", "dropped-many", "returned", "rotated", "signed-up", "transferred"], report.Paused);
         Assert.Contains("authorization", Assert.Single(report.Reasons["signed-up"]).Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("\"event_types\":null,")]
+    [InlineData("")]
+    public async Task A_customer_who_went_back_to_lessons_loses_the_list_even_if_the_export_omits_it(string field)
+    {
+        await using var node = await RestoreAsync();
+        Assert.True((await node.GetAsync("/v1/subscriptions/lessons-again")).TryGetProperty("event_types", out _));
+        var export = Encoding.UTF8.GetString(incident.Export);
+        Assert.Contains("\"event_types\":null,", export, StringComparison.Ordinal);
+        export = export.Replace("\"event_types\":null,", field, StringComparison.Ordinal);
+
+        var (report, _) = await RecoverAsync(node, Encoding.UTF8.GetBytes(export), incident.AuditLog, "ann@example.com");
+
+        Assert.True(report.HasSucceeded);
+        Assert.DoesNotContain("lessons-again", report.Paused);
+        Assert.False((await node.GetAsync("/v1/subscriptions/lessons-again")).TryGetProperty("event_types", out _));
     }
 
     [Fact]
@@ -263,6 +282,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
                 "dropped", "dropped-many", "dropped-old", "erased", "changed-late", "removed"
             ];
             await Task.WhenAll(existing.Select(id => PutAsync(id, new { callback_url = OldUrl, authorization = "Bearer old" })));
+            await PutAsync("lessons-again", new { callback_url = OldUrl, event_types = "lesson.completed,course.completed" });
             await Task.WhenAll(node.SendAsync("dropped", "before-backup"), node.SendAsync("dropped", "kept"), node.SendAsync("returned", "held"));
             await node.SendAsync("dropped-old", "before-backup");
             const string checkpoint = "/v1/outboxes/lessons/checkpoint";
@@ -284,6 +304,9 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await AgeAuditLogAsync(TimeSpan.FromMinutes(1));
             (ExportWithoutSecrets, Export) = (await ExportAsync(withSecrets: false), await ExportAsync(withSecrets: true));
             await PutAsync("changed-late", new { callback_url = NewUrl });
+            await PutAsync("came-and-went", new { callback_url = NewUrl });
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/came-and-went");
+            await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/came-and-went/remove");
             await PutAsync("signed-up-late", new { callback_url = NewUrl });
             AuditLog = await ReadAuditLogAsync(latest: "signed-up-late");
         }
@@ -310,9 +333,11 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         {
             await PutAsync("moved", new { callback_url = NewUrl });
             await PutAsync("moved", new { event_types = "course.completed" });
+            await PutAsync("lessons-again", new { event_types = "", filter = "score_percent >= lesson.retake_score" });
             await PutAsync("rotated", new { authorization = "Bearer new" });
             await PutAsync("signed-up", new { callback_url = NewUrl, authorization = "Bearer new" });
             await PutAsync("returned?discard=false", new { callback_url = NewUrl });
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/cancelled/links");
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/cancelled");
             await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/removed/remove");
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/transferred");

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
+using Webhook.Harness.Nodes;
 using Webhook.Messages;
 using static Microsoft.Playwright.Assertions;
 
@@ -59,6 +60,25 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.Page.Keyboard.PressAsync("Enter");
         await Window.SaysAsync("1 event queued for replay");
         Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task The_customer_gets_a_signed_command_and_support_does_not()
+    {
+        await Customers.CreateAsync("events-signed", Endpoint.UrlOf("well"), events: 1);
+        await Cluster.Nodes[0].CommandAsync("events-signed", "secret");
+        var command = Window.By(AriaRole.Region, "Reproduce the request");
+
+        await Window.SignInAsync(DashboardCluster.SupportKey);
+        await Window.GoAsync("/subscriptions/events-signed?event=lesson-1");
+        await Window.SaysAsync("not signed");
+        await Expect(command).ToContainTextAsync("webhook-id");
+        await Expect(command).Not.ToContainTextAsync("webhook-signature");
+
+        await Window.Page.Context.ClearCookiesAsync();
+        await OpenAsync("events-signed");
+        await Window.GoAsync("/subscriptions/events-signed?event=lesson-1");
+        await Expect(command).ToContainTextAsync("webhook-signature: v1,");
     }
 
     [Fact]

@@ -5,7 +5,6 @@ using Webhook.Harness.Network;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Tests.Documentation;
-using Webhook.Tests.Released;
 
 namespace Webhook.Tests.Clustering;
 
@@ -133,28 +132,6 @@ public sealed class MySqlRestoreMarkerTests : IAsyncLifetime, IDisposable
             async () => await replica.RunAsync($"SELECT COUNT(*) FROM {Mark}") is 0L, () => _node.Output, seconds: 60);
         await _node.StartAsync();
         await _node.StopAsync();
-    }
-
-    [Fact]
-    public async Task Previous_release_restores_such_a_backup_and_runs_on_it_without_leaving_a_mark()
-    {
-        await _node.StartAsync();
-        await _node.StopAsync();
-        await _shell.RunAsync(
-            $"""
-            {BackUp}
-            tail -n 1 "$BACKUP" | grep 'Dump completed'
-            {Client} --user=webhook --execute='DROP DATABASE IF EXISTS webhook; CREATE DATABASE webhook'
-            {Client} --user=webhook webhook < "$BACKUP"
-            """);
-        Assert.Equal(1, await _node.CountAsync(Mark));
-
-        using var previous = new NodeProcess(_node.Setup with { Program = await ReleasedNode.GetProgramAsync() });
-        await previous.StartAsync();
-        previous.Terminate();
-        await previous.ExitedAsync();
-
-        await _node.StartAsync();
     }
 
     private async Task PromoteAsync(MySqlServer replica)

@@ -76,7 +76,8 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
         foreach (var (id, listed) in OfCustomers(subscriptions))
         {
             var before = endpoint.All.Count;
-            List<string> expected = [.. new[] { "undelivered", "parked" }.SelectMany(state => Texts(listed.GetProperty("events").GetProperty(state)))];
+            var expected = Undelivered(subscriptions, id).Concat(Texts(listed.GetProperty("events").GetProperty("parked")))
+                .Where(eventId => !HasUnselectedType(id, eventId)).ToList();
             var view = listed.GetProperty("view");
             var usesOAuth = view.TryGetProperty("oauth", out var oauth);
             if (usesOAuth)
@@ -92,10 +93,9 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
             await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}?discard=false", move);
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/resume");
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/replay", """{"all":true}""");
-            await endpoint.CountAsync(before + expected.Count);
-            var events = endpoint.All.Skip(before).ToList();
+            await Eventually.TrueAsync(() => ListPosts().Count >= expected.Count, $"the events of {id} arrive");
+            var events = ListPosts();
             Assert.Equal(Line(id, "sent", expected.Order()), Line(id, "sent", events.Select(e => e.WebhookId).Order()));
-            var transformation = view.TryGetProperty("transformation", out var expression) ? expression.GetString() : null;
             if (listed.TryGetProperty("statement", out var statement))
             {
                 Assert.All(
@@ -111,7 +111,7 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
                 Assert.Equal(Enumerable.Range(1, expected.Count), events.Select(e => int.Parse(e.Headers["webhook-sequence"])).Order());
             }
 
-            Assert.All(events, e => Assert.Equal(BodyOf(released.EventOf(id, e.WebhookId), transformation), e.Body));
+            Assert.All(events, e => Assert.Equal(ExpectedBody(view, e.WebhookId), e.Body));
 
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/test");
             string?[] secrets = view.GetProperty("secret_set").GetBoolean()
@@ -132,6 +132,8 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
             var headers = view.TryGetProperty("headers_set", out var names) ? Texts(names) : [];
             Assert.All(endpoint.All.Skip(before), post => Assert.All(headers, name => Assert.Equal(about.GetProperty(name).GetString(), post.Headers[name])));
             Assert.All(endpoint.All.Skip(before), post => AssertHeaders(post, authorization, [.. secrets.OfType<string>().Select(s => new Secret(s))]));
+
+            List<Received> ListPosts() => [.. endpoint.All.Skip(before).Where(post => !HasUnselectedType(id, post.WebhookId))];
         }
 
         await node.CreateAsync(Operators, endpoint.Url);
@@ -229,6 +231,90 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
         var outboxes = (await node.GetAsync("/v1/outboxes")).GetProperty("outboxes").EnumerateArray();
         var retired = Assert.Single(outboxes, outbox => outbox.GetProperty("retired").GetBoolean());
         Assert.Equal("retired-1", retired.GetProperty("id").GetString());
+    }
+
+    public async Task Replays_are_kept()
+    {
+        string[] fields = ["id", "state", "since", "until", "started_at", "queued", "already_queued", "expired", "filtered"];
+        var subscriptions = contents.GetProperty("subscriptions");
+        Assert.NotEmpty(Describe(subscriptions.GetProperty("corrected").GetProperty("replays")));
+        foreach (var (id, listed) in OfCustomers(subscriptions))
+        {
+            var replays = await node.GetAsync($"/v1/subscriptions/{id}/replays");
+            Assert.Equal(Describe(listed.GetProperty("replays")), Describe(replays));
+        }
+
+        List<string> Describe(JsonElement response) =>
+            [.. response.GetProperty("replays").EnumerateArray().Select(replay => Fields(replay, fields))];
+    }
+
+    public async Task Events_keep_their_types()
+    {
+        var events = (await node.GetAsync("/v1/subscriptions/typed/events?state=all")).GetProperty("events").EnumerateArray();
+        Assert.Equal(
+            ["y-2 course.completed", "y-4 course.completed", "y-5 course.completed"],
+            events.Where(e => e.TryGetProperty("type", out _)).Select(e => Fields(e, "event_id", "type")).Order());
+
+        var found = await node.OkAsync(HttpMethod.Post, "/v1/learners/search", """{"id":"995","subscription":"typed"}""");
+        Assert.Equal(["y-2", "y-4"], found.GetProperty("events").EnumerateArray().Select(e => Fields(e, "event_id")).Order());
+    }
+
+    /// <summary>Version 0.21.0 left the records of delivered events and attempts behind.</summary>
+    public async Task Repeated_removal_leaves_no_earlier_record()
+    {
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/removed/remove");
+
+        var client = node.Services.GetRequiredService<SubscriptionClient>();
+        var journal = node.Services.GetRequiredService<JournalReader>();
+        var start = await client.AskAsync(new GetGenerationStart("removed"), default);
+        var first = await journal.ReadAsync(new("removed", 1, long.MaxValue)).FirstAsync();
+        Assert.Equal(start.Value!.Record, first.Record);
+    }
+
+    /// <summary>Version 0.22.0 stored one filter and one transformation for all of a subscription's types.</summary>
+    public async Task Shared_filter_and_transformation_still_apply_to_each_selected_type()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await node.CreateAsync("branching", endpoint.Url);
+        var lesson = Encoding.UTF8.GetString(released.EventOf("branching", "y-1").Payload.Span);
+        await SendAsync("low-score", lesson.Replace("87.50", "79", StringComparison.Ordinal));
+        await SendAsync("left-out", Assigned("0"));
+        await SendAsync("assigned", Assigned("7"));
+
+        await Eventually.TrueAsync(() => endpoint.All.Any(post => post.WebhookId == "assigned"), "the last event arrives");
+        Assert.Equal(
+            """{"type":"course.assigned","learner":"7","timestamp":"2026-03-02T08:00:00Z"}""",
+            Encoding.UTF8.GetString(Assert.Single(endpoint.All).Body));
+
+        Task SendAsync(string eventId, string payload) =>
+            node.OkAsync(HttpMethod.Post, "/v1/subscriptions/branching/events", payload, eventId);
+
+        static string Assigned(string learner) =>
+            $$"""{"type":"course.assigned","timestamp":"2026-03-02T08:00:00Z","user":{"id":"{{learner}}","name":"Ann"} }""";
+    }
+
+    /// <summary>A course that was still queued when its subscription went back to lessons with a transformation.</summary>
+    private static bool HasUnselectedType(string id, string eventId) => (id, eventId) is ("unselected", "y-2");
+
+    private byte[] ExpectedBody(JsonElement view, string eventId)
+    {
+        var id = view.GetProperty("id").GetString()!;
+        if (id == "branching")
+        {
+            // What 0.22.0 delivers.
+            return eventId == "y-1"
+                ? """{"type":"lesson.completed","learner":"215","score":87.50}"""u8.ToArray()
+                : """{"type":"course.completed","learner":"995","timestamp":"2026-03-01T09:30:00Z"}"""u8.ToArray();
+        }
+
+        var accepted = released.EventOf(id, eventId);
+        if (view.TryGetProperty("event_types", out _) && !accepted.Payload.Span.StartsWith("{\"type\""u8))
+        {
+            byte[] labelled = [.. """{"type":"lesson.completed","""u8, .. accepted.Payload.Span[1..]];
+            accepted = new RenderedEvent(id, eventId, labelled);
+        }
+
+        return BodyOf(accepted, view.TryGetProperty("transformation", out var expression) ? expression.GetString() : null);
     }
 
     /// <summary>Follows the cursor, because a search stops early on a busy machine.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Clustering;
 using Webhook.Delivery;
@@ -14,6 +15,9 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     private const string Retention = "--Webhook:Persistence:Retention=3650.00:00:00";
 
     private const string StatementRetention = "--Webhook:Persistence:Statement=3650.00:00:00";
+
+    /// <summary>As when the subscription <c>late</c> was suspended, because its view shows the end of this period.</summary>
+    private const string LateRetries = "--Webhook:Delivery:RetrySuspendedFor=3d";
 
     private const string CopyOnPostgreSql = "sqlite copied to postgresql";
 
@@ -51,11 +55,12 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     private async Task AssertIntactAsync(string version, string database)
     {
         var released = new ReleasedState(version);
-        var postsAllowed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await using var node = await OpenAsync(released, database, services => services
-            .AddSingleton<WebhookHttpClient>()
-            .AddSingleton<IWebhookPoster>(s => new HeldPosts(s.GetRequiredService<WebhookHttpClient>(), postsAllowed.Task)));
-        var promises = new ReleasedDatabasePromises(released, released.ContentsOf(OriginOf(database)), node);
+        var contents = released.ContentsOf(OriginOf(database));
+        var storedUrls = contents.GetProperty("subscriptions").EnumerateObject()
+            .Select(subscription => subscription.Value.GetProperty("view").GetProperty("callback_url").GetString()!);
+        var posts = new HeldPosts([.. storedUrls]);
+        await using var node = await OpenAsync(released, database, posts.AddTo);
+        var promises = new ReleasedDatabasePromises(released, contents, node);
         List<string> failures = [];
 
         await CheckAsync(promises.Every_subscription_and_event_is_there);
@@ -65,15 +70,23 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             promises.Checkpoints_are_kept_a_rejected_learner_is_found_and_an_erased_learner_stays_erased, since: "0.7.0");
         await CheckAsync(promises.Certificates_and_resolved_rejections_are_kept, since: "0.8.0");
         await CheckAsync(promises.Retired_outbox_stays_retired, since: "0.11.0");
+        await CheckAsync(promises.Replays_are_kept, since: "0.22.0");
+        await CheckAsync(promises.Events_keep_their_types, since: "0.22.0");
+        await CheckAsync(Overdue_late_retry_is_made, since: "0.22.0");
 
         // The remaining checks write to the database.
         await CheckAsync(promises.Every_event_is_still_a_duplicate);
-        postsAllowed.SetResult();
+        await CheckAsync(promises.Repeated_removal_leaves_no_earlier_record, since: "0.21.0");
+        posts.Allow();
         await CheckAsync(promises.Events_arrive_as_they_were_accepted_with_their_header_values_and_signatures);
         await CheckAsync(promises.Sequence_number_of_a_dropped_event_is_not_reused, since: "0.6.0");
         await CheckAsync(promises.Filtered_event_can_be_replayed, since: "0.8.0");
+        await CheckAsync(promises.Shared_filter_and_transformation_still_apply_to_each_selected_type, since: "0.22.0");
 
         Assert.True(failures.Count == 0, string.Join("\n\n", failures));
+
+        Task Overdue_late_retry_is_made() =>
+            Eventually.TrueAsync(() => posts.Started.Contains(("late", "k-1")), "the late retry starts");
 
         async Task CheckAsync(Func<Task> promise, string since = "0.0")
         {
@@ -92,17 +105,23 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         var waiting = released.ContentsOf(OriginOf(name)).GetProperty("subscriptions").GetProperty("waiting").GetProperty("view");
         var then = waiting.GetProperty("next_due_at").GetDateTimeOffset().AddMinutes(1);
         replace += new LaterClock(then - DateTimeOffset.UtcNow).AddTo;
+        string[] settings = Version.Parse(released.Version) >= new Version(0, 22, 0)
+            ? [Retention, StatementRetention, LateRetries]
+            : [Retention, StatementRetention];
         if (name == "sqlite")
         {
             released.CopySqlite(_folder);
-            return await ApiNode.StartAsync(_folder, replace, Retention, StatementRetention);
+            return await ApiNode.StartAsync(_folder, replace, settings);
         }
 
         var database = name == CopyOnMySql ? await new SharedMariaDb().NewDatabaseAsync() : await postgres.NewDatabaseAsync();
         await (name == "postgresql" ? RestoreAsync(released, database) : UpgradeAndCopyAsync(released, then, database));
         return await ApiNode.StartAsync(
-            _folder, replace, Retention, StatementRetention,
-            $"--Webhook:Persistence:Provider={database.Provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
+            _folder, replace,
+            [
+                .. settings, $"--Webhook:Persistence:Provider={database.Provider}",
+                $"--Webhook:Persistence:ConnectionString={database.ConnectionString}",
+            ]);
     }
 
     /// <summary>Clears the marker instead of running a recovery, whose node would run by today's clock.</summary>
@@ -131,13 +150,33 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
 
     private static string OriginOf(string database) => database is CopyOnPostgreSql or CopyOnMySql ? "sqlite" : database;
 
-    /// <summary>Delays every POST, so that the state stays as it was stored.</summary>
-    private sealed class HeldPosts(IWebhookPoster poster, Task allowed) : IWebhookPoster
+    /// <summary>
+    /// Delays every POST, so that the state stays as it was stored. A POST to one of the <paramref name="storedUrls"/> then fails
+    /// without a connection, because any program may use that port by now.
+    /// </summary>
+    private sealed class HeldPosts(HashSet<string> storedUrls) : IWebhookPoster
     {
+        private readonly TaskCompletionSource _allowed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private IWebhookPoster _poster = null!;
+
+        public ConcurrentBag<(string Subscription, string EventId)> Started { get; } = [];
+
+        public void AddTo(IServiceCollection services) =>
+            services.AddSingleton<WebhookHttpClient>().AddSingleton<IWebhookPoster>(provider =>
+            {
+                _poster = provider.GetRequiredService<WebhookHttpClient>();
+                return this;
+            });
+
+        public void Allow() => _allowed.SetResult();
+
         public async Task<PostResult> PostAsync(PostRequest request, CancellationToken cancellation)
         {
-            await allowed.WaitAsync(cancellation);
-            return await poster.PostAsync(request, cancellation);
+            Started.Add((request.SubscriptionId, request.WebhookId));
+            await _allowed.Task.WaitAsync(cancellation);
+            return storedUrls.Contains(request.Settings.CallbackUrl)
+                ? new PostResult(Outcome.Failed, null, "No endpoint.", "", null, false, DateTimeOffset.UtcNow, TimeSpan.Zero)
+                : await _poster.PostAsync(request, cancellation);
         }
     }
 }

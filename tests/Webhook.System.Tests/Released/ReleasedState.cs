@@ -67,8 +67,32 @@ internal sealed record ReleasedState(string Version)
             "--set=ON_ERROR_STOP=1", "--quiet", "--no-psqlrc", $"--file={script}");
     }
 
-    /// <summary>Rebuilds a stored event in its canonical form. The learner's number is derived from the event id.</summary>
+    /// <summary>Rebuilds a stored event in its canonical form.</summary>
     public RenderedEvent EventOf(string subscription, string eventId)
+    {
+        var payload = (subscription, eventId) switch
+        {
+            ("typed", "y-2" or "y-4") or ("branching" or "unselected", "y-2") => RenderCourse("995", "Zoë"),
+            ("typed", "y-5") => RenderCourse(),
+            ("branching", "y-3") => RenderCourse("0", "Left out"),
+            _ => RenderLesson(subscription, eventId),
+        };
+        var (canonical, fault) = EventCheck.Check(new RenderedEvent(subscription, eventId, Encoding.UTF8.GetBytes(payload)));
+        Assert.Null(fault);
+        return canonical!;
+    }
+
+    private static string RenderCourse(string? learner = null, string? name = null)
+    {
+        var user = learner is null ? "" : $$""" "user": {"id": "{{learner}}", "name": "{{name}}"},""";
+        return $$"""
+            {"type": "course.completed", "timestamp": "2026-03-01T09:30:00Z",{{user}}
+             "data": {"course": {"id": "3", "title": "Größe"} } }
+            """;
+    }
+
+    /// <summary>The learner's number is derived from the event id.</summary>
+    private string RenderLesson(string subscription, string eventId)
     {
         var number = eventId.Sum(c => c) % 997;
         var isFiltered = (subscription, eventId) is ("starved", _) or ("corrected", ['s', ..]) or (_, "x-1" or "x-2");
@@ -91,9 +115,7 @@ internal sealed record ReleasedState(string Version)
             payload = payload.Replace("\"score_percent\": 87.50, ", "", StringComparison.Ordinal);
         }
 
-        var (canonical, fault) = EventCheck.Check(new RenderedEvent(subscription, eventId, Encoding.UTF8.GetBytes(payload)));
-        Assert.Null(fault);
-        return canonical!;
+        return payload;
     }
 
     private GZipStream Decompress(string file) => new(File.OpenRead(PathOf(file)), CompressionMode.Decompress);

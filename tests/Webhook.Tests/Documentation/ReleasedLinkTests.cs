@@ -10,7 +10,7 @@ public sealed class ReleasedLinkTests
         [
             "containers.md", "install.md", "monitoring.md", "operating.md", "outbox.md", "production.md", "quickstart.md",
             "recovery.md", "reverse-proxy.md", "sender.md", "sending.md", "sending-over-http.md", "container-restore.md",
-            "databases.md", "security.md",
+            "databases.md", "security.md", "event-types.md", "failover-runbook.md", "troubleshooting.md",
         ];
         Assert.All(pages, page => Assert.True(File.Exists(Repository.PathOf("docs", page))));
     }
@@ -43,7 +43,7 @@ public sealed class ReleasedLinkTests
             "webhookrelaydown", "webhookretentionoverdue", "webhookshardingstuck", "webhooksubscriptionsbehind",
             "webhooksubscriptionsmisconfigured", "webhooksubscriptionssuspended", "webhooksummarylagging",
             "webhookundeliveredgrowing", "webhookdeduplicationmemoryfull", "webhooknoderestarting", "webhookemailsfailing",
-            "webhookdatabaselossrepaired", "webhookdatabasenotdurable",
+            "webhookdatabaselossrepaired", "webhookdatabasenotdurable", "webhookoutboxstraytable",
         ];
         Assert.Empty(anchors.Except(GetPage("monitoring.md").Anchors));
     }

@@ -20,18 +20,22 @@ internal sealed record HistoryLine(long Number, string Text, RenderedEvent? Even
     {
         try
         {
-            // Makes the repairs that the API makes, such as for NaN.
-            PayloadText.TryDecode(Encoding.UTF8.GetBytes(text), out var json);
-            using var document = JsonDocument.Parse(json, Lenient);
+            PayloadText.TryDecodeKeepingNaN(Encoding.UTF8.GetBytes(text), out var json);
+            var masked = PayloadText.MaskNaN(json);
+            using var document = JsonDocument.Parse(masked, Lenient);
             if (FindError(document.RootElement, subscription) is { } error)
             {
                 return new HistoryLine(number, text, null, error);
             }
 
             var eventId = IdOf(document.RootElement.GetProperty("event_id"));
-            var payload = JsonMarshal.GetRawUtf8Value(document.RootElement.GetProperty("payload")).ToArray();
+            // The payload is taken from the original text, so that its validation sees any NaN.
+            var maskedPayload = JsonMarshal.GetRawUtf8Value(document.RootElement.GetProperty("payload"));
+            masked.Span.Overlaps(maskedPayload, out var start);
+            var payload = json.Slice(start, maskedPayload.Length).ToArray();
             var (sendable, fault) = EventCheck.CheckForSending(new RenderedEvent(subscription, eventId, payload));
-            return new HistoryLine(number, text, sendable, fault is null ? null : Describe(fault.Field, fault.Detail));
+            var problem = fault is null ? DoubledBackslashes.Check(sendable!.Payload.Span) : Describe(fault.Field, fault.Detail);
+            return new HistoryLine(number, text, problem is null ? sendable : null, problem);
         }
         catch (JsonException e)
         {

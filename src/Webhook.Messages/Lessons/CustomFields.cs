@@ -54,7 +54,8 @@ public sealed class CustomFields : IEquatable<CustomFields>
     /// <exception cref="JsonException">
     /// <paramref name="value"/> contains a token that is not valid JSON, such as a constructor.
     /// </exception>
-    public CustomFields Add(string name, JToken? value) => AddJson(name, ToJson(value ?? JValue.CreateNull()));
+    public CustomFields Add(string name, JToken? value) =>
+        AddJson(name, ToJson(value ?? JValue.CreateNull(), keepsNonFinite: false));
 
     /// <summary>
     /// Adds all properties of a Json.NET object, in order. See <see cref="CustomFields"/> for parser settings that preserve the
@@ -90,10 +91,11 @@ public sealed class CustomFields : IEquatable<CustomFields>
     public override int GetHashCode() =>
         _fields.Count == 0 ? 0 : HashCode.Combine(_fields.Count, _fields[0].Key, _fields[^1].Value);
 
-    internal static string ToJson(JToken token)
+    /// <summary>NaN and infinity become strings if <paramref name="keepsNonFinite"/> is set, and otherwise null.</summary>
+    internal static string ToJson(JToken token, bool keepsNonFinite)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        using var writer = new ExactWriter(text);
+        using var writer = new ExactWriter(text, keepsNonFinite);
         token.WriteTo(writer);
         return PayloadText.Valid(text.ToString());
     }
@@ -108,13 +110,13 @@ public sealed class CustomFields : IEquatable<CustomFields>
     /// <summary>
     /// Writes strict JSON. By default, Json.NET writes the decimal <c>2</c> as <c>2.0</c>, and NaN and infinity as strings.
     /// </summary>
-    private sealed class ExactWriter(TextWriter text) : JsonTextWriter(text)
+    private sealed class ExactWriter(TextWriter text, bool keepsNonFinite) : JsonTextWriter(text)
     {
         public override void WriteValue(decimal value) => WriteRawValue(value.ToString(CultureInfo.InvariantCulture));
 
         public override void WriteValue(double value)
         {
-            if (double.IsFinite(value))
+            if (keepsNonFinite || double.IsFinite(value))
             {
                 base.WriteValue(value);
             }
@@ -126,7 +128,7 @@ public sealed class CustomFields : IEquatable<CustomFields>
 
         public override void WriteValue(float value)
         {
-            if (float.IsFinite(value))
+            if (keepsNonFinite || float.IsFinite(value))
             {
                 base.WriteValue(value);
             }

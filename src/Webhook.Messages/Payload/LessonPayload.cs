@@ -53,7 +53,7 @@ public static class LessonPayload
                 return [TooLarge($"more than {MaxJsonBytes}", json.Span[..MaxJsonBytes])];
             }
 
-            if (PayloadText.TryDecode(json, out var text) is { } undecodable)
+            if (PayloadText.TryDecodeKeepingNaN(json, out var text) is { } undecodable)
             {
                 return [new PayloadFault("", undecodable)];
             }
@@ -63,7 +63,14 @@ public static class LessonPayload
                 return [new PayloadFault("", "The payload is empty. Send a JSON object with user, lesson and completed_at.")];
             }
 
-            if (PayloadReader.Copy(text, PayloadBuffer.Begin()) is { } errors)
+            var errors = PayloadReader.Copy(PayloadText.WithoutNaN(text), PayloadBuffer.Begin());
+            if (HasNaNInData(text))
+            {
+                const string detail = "The value contains NaN, which is not valid JSON. Use a number or null.";
+                (errors ??= []).Add(new PayloadFault("data", detail));
+            }
+
+            if (errors is not null)
             {
                 return errors;
             }
@@ -106,14 +113,20 @@ public static class LessonPayload
     internal static byte[]? CompactWithUnknownFields(ReadOnlyMemory<byte> json)
     {
         if (Read(json, out _).Any(error => error.Problem != FieldProblem.Unknown && !error.IsUnchecked)
-            || PayloadText.TryDecode(json, out var text) is not null)
+            || PayloadText.TryDecodeKeepingNaN(json, out var text) is not null)
         {
             return null;
         }
 
         try
         {
-            using var document = JsonDocument.Parse(text, new JsonDocumentOptions { AllowTrailingCommas = true });
+            if (HasNaNInData(text))
+            {
+                return null;
+            }
+
+            var options = new JsonDocumentOptions { AllowTrailingCommas = true };
+            using var document = JsonDocument.Parse(PayloadText.WithoutNaN(text), options);
             document.WriteTo(PayloadBuffer.Begin());
             var written = PayloadBuffer.End();
             return written.Length <= Limits.PayloadBytes ? written.ToArray() : null;
@@ -141,6 +154,34 @@ public static class LessonPayload
         return errors[0] with { Detail = $"{errors.Count} fields are invalid. {named}{others}", TooLarge = false };
     }
 
+    /// <summary>Elsewhere, NaN counts as a missing value. In <c>data</c>, nothing says whether a value is optional.</summary>
+    /// <exception cref="JsonException">The JSON is malformed.</exception>
+    private static bool HasNaNInData(ReadOnlyMemory<byte> json)
+    {
+        var masked = PayloadText.MaskNaN(json);
+        if (masked.Equals(json) || !EventType.IsTyped(masked.Span))
+        {
+            return false;
+        }
+
+        var reader = PayloadJson.Open(masked.Span);
+        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+        {
+            var isData = reader.ValueTextEquals("data"u8);
+            reader.Read();
+            var start = (int)reader.TokenStartIndex;
+            var isObject = reader.TokenType == JsonTokenType.StartObject;
+            reader.Skip();
+            var value = start..(int)reader.BytesConsumed;
+            if (isData && isObject && !masked.Span[value].SequenceEqual(json.Span[value]))
+            {
+                return true;
+            }
+        }
+
+        return false;
+    }
+
     private static PayloadFault Unchecked(string cause) =>
         new("", $"The payload could not be validated, because the validating process {cause}. Then retry the event.")
         {
@@ -149,7 +190,7 @@ public static class LessonPayload
 
     private static PayloadFault TooLarge(string bytes, ReadOnlySpan<byte> beginning)
     {
-        var largest = PayloadJson.LargestField(beginning) is { Length: > 0 } field ? $", most of them in {field}" : "";
+        var largest = PayloadJson.FindDominantField(beginning) is { Length: > 0 } field ? $", most of them in {field}" : "";
         return new("", $"The payload is {bytes} bytes{largest}; the limit is {Limits.PayloadBytes}.", TooLarge: true);
     }
 }

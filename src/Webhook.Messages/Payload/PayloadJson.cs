@@ -63,23 +63,24 @@ internal sealed partial class PayloadJson : JsonSerializerContext
     }
 
     /// <summary>
-    /// Returns the path of the largest field, or an empty string if there is none. The JSON may be truncated or malformed.
+    /// Returns the path of the field that has over half of the bytes, at most two levels deep. Null if there is none. The JSON
+    /// may be truncated or malformed.
     /// </summary>
-    public static string LargestField(ReadOnlySpan<byte> json)
+    public static string? FindDominantField(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json, isFinalBlock: false, new JsonReaderState(ReaderOptions));
-        var (largest, most, path, start, parent) = ("", 0L, "", 0L, "");
+        var open = new Stack<(string Path, long Start)>();
+        var half = json.Length / 2;
+        string? dominant = null;
         try
         {
             while (reader.Read())
             {
                 if (reader.TokenType == JsonTokenType.PropertyName && reader.CurrentDepth <= 2)
                 {
-                    EndField(reader.TokenStartIndex);
+                    EndFields(reader.CurrentDepth, reader.TokenStartIndex);
                     var name = ValueTexts.Printable(reader.GetString()!);
-                    parent = reader.CurrentDepth == 1 ? name : parent;
-                    path = reader.CurrentDepth == 1 ? name : $"{parent}.{name}";
-                    start = reader.TokenStartIndex;
+                    open.Push((open.TryPeek(out var parent) ? $"{parent.Path}.{name}" : name, reader.TokenStartIndex));
                 }
             }
         }
@@ -88,14 +89,16 @@ internal sealed partial class PayloadJson : JsonSerializerContext
             // The JSON is malformed or a name is not UTF-8. Count the remaining bytes towards the current field.
         }
 
-        EndField(json.Length);
-        return largest;
+        EndFields(depth: 1, json.Length);
+        return dominant;
 
-        void EndField(long end)
+        // An inner field ends first, and so takes precedence over its parent.
+        void EndFields(int depth, long end)
         {
-            if (path.Length > 0 && end - start > most)
+            while (open.Count >= depth)
             {
-                (largest, most) = (path, end - start);
+                var (path, start) = open.Pop();
+                dominant ??= end - start > half ? path : null;
             }
         }
     }

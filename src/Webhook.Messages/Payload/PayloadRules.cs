@@ -94,7 +94,7 @@ internal static class PayloadRules
 
         if (!EventType.IsValid(type))
         {
-            return RuleResult.Invalid($"The value is {ValueTexts.Describe(reader)}");
+            return RuleResult.Invalid(EventType.DescribeExcessLength(type) ?? $"The value is {ValueTexts.Describe(reader)}");
         }
 
         writer.WriteString(name, type);

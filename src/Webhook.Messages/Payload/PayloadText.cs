@@ -17,11 +17,19 @@ internal static partial class PayloadText
     public static string Valid(string text) =>
         text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) : text;
 
-    /// <summary>Decodes JSON from UTF-8 or UTF-16.</summary>
+    /// <summary>Decodes JSON from UTF-8 or UTF-16, and replaces NaN with null.</summary>
     /// <param name="bytes">The payload as it was received.</param>
     /// <param name="json">The payload in UTF-8, without a byte order mark.</param>
     /// <returns>An error message, or null on success.</returns>
     public static string? TryDecode(ReadOnlyMemory<byte> bytes, out ReadOnlyMemory<byte> json)
+    {
+        var fault = TryDecodeKeepingNaN(bytes, out json);
+        json = WithoutNaN(json);
+        return fault;
+    }
+
+    /// <summary>Like <see cref="TryDecode"/>, for text whose payloads have not been validated yet.</summary>
+    public static string? TryDecodeKeepingNaN(ReadOnlyMemory<byte> bytes, out ReadOnlyMemory<byte> json)
     {
         // JSON starts with an ASCII character, so a zero in the first two bytes indicates UTF-16.
         json = bytes.Span switch
@@ -40,9 +48,18 @@ internal static partial class PayloadText
             return fault;
         }
 
-        json = WithoutNaN(WithValidEscapes(json));
+        json = WithValidEscapes(json);
         return null;
     }
+
+    /// <summary>Replaces NaN with null. Python and other languages write NaN for a missing number.</summary>
+    public static ReadOnlyMemory<byte> WithoutNaN(ReadOnlyMemory<byte> json) => ReplaceLiteral(json, "NaN", "null");
+
+    /// <summary>Replaces NaN with valid JSON of the same length, so that a parser's positions apply to the original.</summary>
+    public static ReadOnlyMemory<byte> MaskNaN(ReadOnlyMemory<byte> json) => ReplaceLiteral(json, "NaN", "[ ]");
+
+    /// <summary>Lets a parser read on after an infinite number. The result must never be delivered.</summary>
+    public static ReadOnlyMemory<byte> MaskInfinity(ReadOnlyMemory<byte> json) => ReplaceLiteral(json, "Infinity", "1e999999");
 
     private static byte[] FromUtf16(Encoding encoding, ReadOnlySpan<byte> bytes) =>
         Encoding.UTF8.GetBytes(encoding.GetString(bytes));
@@ -112,15 +129,18 @@ internal static partial class PayloadText
         return changed ?? json;
     }
 
-    /// <summary>Replaces NaN outside strings with null. Python and other languages write NaN for a missing number.</summary>
-    private static ReadOnlyMemory<byte> WithoutNaN(ReadOnlyMemory<byte> json) =>
-        json.Span.IndexOf("NaN"u8) < 0
-            ? json
-            : Encoding.UTF8.GetBytes(
-                StringOrNaN().Replace(Encoding.UTF8.GetString(json.Span), match => match.Value == "NaN" ? "null" : match.Value));
+    private static ReadOnlyMemory<byte> ReplaceLiteral(ReadOnlyMemory<byte> json, string literal, string replacement)
+    {
+        Span<byte> bytes = stackalloc byte[literal.Length];
+        Encoding.ASCII.GetBytes(literal, bytes);
+        return json.Span.IndexOf(bytes) < 0 ? json : Replace(Encoding.UTF8.GetString(json.Span), literal, replacement);
 
-    [GeneratedRegex(@"""(?>(?:[^""\\]+|\\.)*)""?|\bNaN\b", RegexOptions.Singleline)]
-    private static partial Regex StringOrNaN();
+        static byte[] Replace(string text, string literal, string replacement) =>
+            Encoding.UTF8.GetBytes(StringOrLiteral().Replace(text, match => match.Value == literal ? replacement : match.Value));
+    }
+
+    [GeneratedRegex(@"""(?>(?:[^""\\]+|\\.)*)""?|\b(?:NaN|Infinity)\b", RegexOptions.Singleline)]
+    private static partial Regex StringOrLiteral();
 
     /// <summary>
     /// Returns the UTF-16 code unit of the escape at the start of <paramref name="json"/>, or zero if there is no such escape.

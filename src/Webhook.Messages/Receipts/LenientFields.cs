@@ -1,12 +1,13 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Webhook.Messages;
 
 /// <summary>
 /// Reads as much as an invalid payload allows: names match in any case, and values before a syntax error count.
 /// </summary>
-internal static class LenientFields
+internal static partial class LenientFields
 {
     private static readonly JsonReaderOptions Lenient = new()
     {
@@ -53,8 +54,8 @@ internal static class LenientFields
     }
 
     /// <summary>
-    /// Reads the top-level <c>type</c>. Null if the payload counts as a lesson. Empty if it has <c>data</c>, but cannot be read
-    /// as far as its type.
+    /// Reads the top-level <c>type</c>. Null if the payload counts as a lesson. Empty if it looks like a typed event, but has no
+    /// readable type.
     /// </summary>
     public static string? ReadType(ReadOnlyMemory<byte> payload)
     {
@@ -82,17 +83,30 @@ internal static class LenientFields
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // The payload is malformed, or was cut off at the size limit. A type before that still counts.
-            type ??= hasData ? "" : null;
+        }
+
+        if (type is null)
+        {
+            return (hasTimestamp || hasData) && !hasLesson && !HasLessonField(payload) ? "" : null;
         }
 
         // An event such as lesson.started may put its lesson at the top level, but it has a timestamp instead of a completion.
         return hasLesson && (hasCompletion || !hasTimestamp) ? null : type;
     }
 
+    /// <summary>Searches the text, so that a field also counts after a syntax error, and inside a string of JSON.</summary>
+    private static bool HasLessonField(ReadOnlyMemory<byte> payload) =>
+        LessonField().IsMatch(Encoding.UTF8.GetString(Decode(payload).Span));
+
+    [GeneratedRegex(@"""(?:lesson|completed_?at)\\*""\s*:", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex LessonField();
+
+    private static ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload) =>
+        PayloadText.TryDecode(payload, out var decoded) is null ? PayloadText.MaskInfinity(decoded) : payload;
+
     private static Utf8JsonReader Open(ReadOnlyMemory<byte> payload)
     {
-        var json = PayloadText.TryDecode(payload, out var decoded) is null ? decoded : payload;
-        var reader = new Utf8JsonReader(json.Span, Lenient);
+        var reader = new Utf8JsonReader(Decode(payload).Span, Lenient);
         var isEncodedTwice = reader.Read() && reader.TokenType == JsonTokenType.String;
         return isEncodedTwice ? new Utf8JsonReader(Encoding.UTF8.GetBytes(reader.GetString()!), Lenient) : reader;
     }

@@ -17,7 +17,8 @@ internal static class EventData
         Converters =
         {
             new JsonStringEnumConverter(JsonNamingPolicy.SnakeCaseLower),
-            new WriteOnly<JToken>(static (writer, token) => writer.WriteRawValue(CustomFields.ToJson(token))),
+            new WriteOnly<JToken>(
+                static (writer, token) => writer.WriteRawValue(CustomFields.ToJson(token, keepsNonFinite: true))),
             new WriteOnly<CustomFields>(PayloadWriter.WriteCustomFields),
         },
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { ApplyJsonNetAttributes } },

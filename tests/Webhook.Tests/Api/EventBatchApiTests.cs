@@ -91,6 +91,19 @@ public sealed class EventBatchApiTests(SharedNode shared) : IClassFixture<Shared
         Assert.Equal([name == "latin1" ? "odd rejected Invalid" : "odd accepted", "plain accepted"], receipts.EnumerateArray().Select(Summarize));
     }
 
+    [Fact]
+    public async Task NaN_in_data_rejects_only_its_own_event()
+    {
+        const string id = "batch-nan";
+        const string typed = """{"type":"a","timestamp":"2026-03-01T09:30:00Z","data":{"score":NaN}}""";
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await shared.Node.CreateAsync(id, endpoint.Url);
+
+        var receipts = await SendAsync([Event(id, "typed", typed), Event(id, "plain")]);
+
+        Assert.Equal(["typed rejected Invalid data", "plain accepted"], receipts.Select(Summarize));
+    }
+
     [Theory]
     [InlineData("", 400, null)]
     [InlineData("[EVENT]", 400, null)]

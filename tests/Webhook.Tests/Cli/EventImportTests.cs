@@ -157,6 +157,38 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
         Assert.Null(file.Read());
     }
 
+    [Theory]
+    [InlineData("""{"id":"1","name":"J\\u00f6rg"}""", "{}", @"^user.name: .*\\u00f6.*backslash")]
+    [InlineData("null", """{"courses":[{"title":"K\\u00F6ln"}]}""", "^data.courses.title: .*backslash")]
+    [InlineData("null", """{"é":1,"score":NaN}""", "^data: .*NaN")]
+    [InlineData("""{"id":"1","name":"J\u00f6rg CORP\\user1"}""", """{"json":"\\u00f6"}""", null)]
+    [InlineData("""{"id":"1","name":"Zoë","email":NaN}""", "{}", null)]
+    public void A_line_is_refused_if_its_export_has_garbled_a_value(string user, string data, string? error)
+    {
+        var payload = $$"""{"type":"a","timestamp":"2020-03-01T10:00:00Z","user":{{user}},"data":{{data}}}""";
+
+        var line = HistoryLine.Parse(1, $$"""{"error":NaN,"event_id":"a","payload":{{payload}}}""", "acme");
+
+        Assert.Equal(error is null, line.Event is not null);
+        Assert.Matches(error ?? "^$", line.Error ?? "");
+    }
+
+    [Fact]
+    public async Task Doubled_backslashes_are_refused_in_an_import_but_not_in_a_live_event()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await shared.Node.CreateAsync(_id, endpoint.UrlOf(_id));
+        var garbled = Line("a").Replace("Safety", @"K\\u00f6ln", StringComparison.Ordinal);
+        await File.WriteAllLinesAsync(HistoryPath, [garbled, Line("b")]);
+
+        var (_, output, _) = await ImportAsync(HistoryPath);
+
+        Assert.Contains("1 accepted, 0 duplicate, 1 rejected", output, StringComparison.Ordinal);
+        Assert.Matches("lesson.title.*backslash", await File.ReadAllTextAsync(RejectedPath));
+        var payload = JsonElement.Parse(garbled).GetProperty("payload").GetRawText();
+        await shared.Node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{_id}/events", payload, "live");
+    }
+
     [Fact]
     public async Task Dry_run_names_the_invalid_lines_and_neither_sends_nor_writes()
     {

@@ -33,7 +33,7 @@ internal sealed class EventBatchBody
     /// <summary>The events in order, each with its rejection if its fields or ids are invalid.</summary>
     public List<(RenderedEvent Event, Rejected? Fault)> Events { get; } = [];
 
-    /// <summary>The events that a <see cref="LessonEventSender"/> rejected itself. They get no receipts.</summary>
+    /// <summary>The rejections that a <see cref="LessonEventSender"/> reports. They get no receipts.</summary>
     public List<Rejected> Reports { get; } = [];
 
     /// <summary>Returns an error response, or null if the body is a list of events.</summary>
@@ -47,17 +47,17 @@ internal sealed class EventBatchBody
             body = new EventBatchBody();
             try
             {
-                return body.Read(bytes, traceParent);
+                return body.Read(bytes, isDecoded ? PayloadText.MaskNaN(bytes) : bytes, traceParent);
             }
             catch (Exception e) when (e is JsonException or InvalidOperationException)
             {
-                // Make the repairs that a single payload gets, such as for UTF-16, a byte order mark or NaN, and read again.
+                // Make the repairs that a single payload gets, such as for UTF-16 or a byte order mark, and read again.
                 if (isDecoded)
                 {
                     return JsonBody.Malformed(e);
                 }
 
-                if (PayloadText.TryDecode(bytes, out bytes) is { } undecodable)
+                if (PayloadText.TryDecodeKeepingNaN(bytes, out bytes) is { } undecodable)
                 {
                     return Problem.Create(StatusCodes.Status400BadRequest, null, undecodable);
                 }
@@ -65,9 +65,10 @@ internal sealed class EventBatchBody
         }
     }
 
-    private IResult? Read(ReadOnlyMemory<byte> json, string? traceParent)
+    /// <summary>Parses <paramref name="masked"/>, but takes the payloads from <paramref name="json"/>, with any NaN.</summary>
+    private IResult? Read(ReadOnlyMemory<byte> json, ReadOnlyMemory<byte> masked, string? traceParent)
     {
-        var reader = new Utf8JsonReader(json.Span, Options);
+        var reader = new Utf8JsonReader(masked.Span, Options);
         if (!reader.Read() || reader.TokenType != JsonTokenType.StartObject)
         {
             return Problem.Create(
@@ -135,7 +136,8 @@ internal sealed class EventBatchBody
         return Problem.Invalid(ReportsField, "This field is reserved for LessonEventSender. Remove it.");
 
         static bool IsReport(Rejected? report) =>
-            report is { SubscriptionId: not null, EventId: not null, Reason: RejectReason.Invalid or RejectReason.TooLarge };
+            report is { SubscriptionId: not null, EventId: not null }
+            && (report.Reason is RejectReason.Invalid or RejectReason.TooLarge || EventType.IsUnselected(report));
     }
 
     private static (RenderedEvent, Rejected?) ReadEvent(ref Utf8JsonReader reader, ReadOnlyMemory<byte> json, string? traceParent)

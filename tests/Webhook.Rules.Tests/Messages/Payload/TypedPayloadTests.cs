@@ -44,6 +44,9 @@ public sealed class TypedPayloadTests
     [InlineData(Head + ""","data":{"user":{"id":"1"}}}""", "data.user", "top level")]
     [InlineData(Head + ""","data":{"User":{"id":"1"}}}""", "data.user", "top level")]
     [InlineData(Head + ""","data":[1]}""", "data", "array")]
+    [InlineData(Head + ""","data":{"score":NaN}}""", "data", "NaN")]
+    [InlineData("""{"data":{"é":[{"a":NaN}]},"timestamp":"2026-03-01T09:30:00Z","type":"a"}""", "data", "NaN")]
+    [InlineData("""{"event_type":"course.completed","timestamp":"2026-03-01T09:30:00Z"}""", "event_type", "type: The field")]
     [InlineData(Head + ""","course":3}""", "course", "in data")]
     [InlineData(Head + ""","user":{"name":"Ann"}}""", "user.id", "missing")]
     [InlineData(Head + ""","lesson":{"id":"1","title":"T"}}""", "lesson", "in data")]
@@ -61,7 +64,56 @@ public sealed class TypedPayloadTests
     public void A_name_has_at_most_64_characters()
     {
         Assert.Null(EventCheck.Check(TypedEvent.Create("a", "1", new string('x', 64), At)).Fault);
-        Assert.Equal("type", EventCheck.Check(TypedEvent.Create("a", "1", new string('x', 65), At)).Fault?.Field);
+        var fault = EventCheck.Check(TypedEvent.Create("a", "1", new string('x', 65), At)).Fault;
+
+        Assert.Equal("type", fault?.Field);
+        Assert.Matches("too long.* 65 ", fault!.Detail);
+    }
+
+    [Fact]
+    public void NaN_is_a_missing_value_outside_data_and_text_inside_a_string()
+    {
+        const string user = """ "user":{"id":"1","name":"","email":"","custom_fields":{"a":NaN}} """;
+        var parsed = Parse($"{Head},{user}" + ""","data":{"a":"NaN"}}""");
+
+        Assert.EndsWith("""{"a":null}},"data":{"a":"NaN"}}""", parsed, StringComparison.Ordinal);
+        Assert.Equal(Head.TrimEnd() + "}", Parse(Head + ""","data":NaN}"""));
+    }
+
+    [Fact]
+    public void An_outbox_does_not_turn_NaN_into_null_in_a_row_with_unknown_fields()
+    {
+        var row = new RenderedEvent("a", "1", Encoding.UTF8.GetBytes(Head + ""","newer":1,"data":{"score":NaN}}"""));
+
+        Assert.Contains("NaN", EventCheck.CheckOutboxRow(row).Fault?.Detail, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_services_NaN_does_not_become_null()
+    {
+        foreach (var data in new object[] { new { A = double.NaN }, new JObject { ["a"] = double.NaN } })
+        {
+            var parsed = Parse(TypedEvent.Create("a", "1", "t", At, null, data).Payload);
+
+            Assert.EndsWith("""{"a":"NaN"}}""", parsed, StringComparison.Ordinal);
+        }
+    }
+
+    [Theory]
+    [InlineData(10_000, 1, 0, ", most of them in data;")]
+    [InlineData(50_000, 1, 0, ", most of them in data;")]
+    [InlineData(1, 70_000, 0, ", most of them in data.f0;")]
+    [InlineData(1, 40_000, 40_000, " bytes;")]
+    public void An_oversized_payload_blames_only_a_field_that_has_most_of_its_bytes(
+        int fields, int fieldLength, int nameLength, string expected)
+    {
+        var data = Enumerable.Range(0, fields).ToDictionary(i => $"f{i}", _ => new string('x', fieldLength));
+        var user = new User("1", new string('x', nameLength), "");
+
+        var fault = EventCheck.Check(TypedEvent.Create("a", "1", "t", At, user, data)).Fault;
+
+        Assert.Equal(RejectReason.TooLarge, fault?.Reason);
+        Assert.Contains(expected, fault!.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -122,8 +174,23 @@ public sealed class TypedPayloadTests
     [InlineData("""{"user":{"name":"cut of""", null)]
     [InlineData("""{"type":null}""", null)]
     [InlineData("not JSON", null)]
-    public void A_bad_payload_counts_as_a_lesson_unless_its_type_is_readable(string json, string? type) =>
-        Assert.Equal(type, EventType.Read("a", Encoding.UTF8.GetBytes(json)));
+    [InlineData("""{"event_type":"a.b","timestamp":"","user":{}}""", "(invalid name)")]
+    [InlineData("""{"kind":"a.b","Data":{"course":"lesson"}}""", "(invalid name)")]
+    [InlineData("""{"type":null,"timestamp":""}""", "(invalid name)")]
+    [InlineData("""{"event_type":"a.b","user":{}}""", null)]
+    [InlineData("""{"timestamp":"","user":{},"lesson":{}}""", null)]
+    [InlineData("""{"event_type":"a.b","timestamp":"","data":[{"result":{"completedAt":""}}]}""", null)]
+    [InlineData("""{"data":"{\"lesson\": {}}"}""", null)]
+    [InlineData("""{"data":{"user":{"name":"O"Brien"},"lesson":{}}}""", null)]
+    [InlineData("""{"data":{"completed_at":"","a":NaN,"b":-Infinity},"type":"a.b"}""", "a.b")]
+    public void A_bad_payload_counts_as_a_lesson_unless_it_looks_typed(string json, string? type)
+    {
+        foreach (var encoding in new[] { Encoding.UTF8, Encoding.Unicode })
+        {
+            Assert.Equal(type, EventType.Read("a", encoding.GetBytes(json)));
+            Assert.Equal(type, TypedEvent.TypeOf(new RenderedEvent("a", "1", encoding.GetBytes(json))));
+        }
+    }
 
     [Fact]
     public void The_type_of_an_oversized_payload_is_found_after_its_data() => Assert.Equal(

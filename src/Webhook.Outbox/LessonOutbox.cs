@@ -198,7 +198,7 @@ public sealed class LessonOutbox
 
     /// <summary>
     /// Queues the kept events of the named subscriptions again, including events that were rejected as
-    /// <see cref="RejectReason.NoSubscription"/>. Use it after repeating sign-ups or selections of types that a restore lost.
+    /// <see cref="RejectReason.NoSubscription"/>. Use it after repeating sign-ups that a restore lost.
     /// </summary>
     /// <param name="since">Resends events whose latest receipt was at or after this time, by the database's clock.</param>
     /// <param name="subscriptions">The subscription ids. No other subscription's events are resent.</param>
@@ -215,7 +215,8 @@ public sealed class LessonOutbox
     /// <summary>
     /// Queues the events that were rejected as <see cref="RejectReason.Invalid"/> again, with their ids and payloads. Use it once
     /// the nodes accept them, as after an upgrade that adds a field. It skips events that are still invalid, and events whose
-    /// correction was accepted within <see cref="LessonOutboxOptions.KeepAccepted"/>, and logs their number.
+    /// correction was accepted within <see cref="LessonOutboxOptions.KeepAccepted"/>, and logs their number. It also queues the
+    /// resent events that were rejected because their type was no longer selected.
     /// </summary>
     /// <remarks>
     /// Rejected events are kept for 30 days. If a subscription id has passed to another customer since, that customer gets the
@@ -224,16 +225,16 @@ public sealed class LessonOutbox
     /// <param name="cancellation">Stops queuing events.</param>
     /// <returns>The number of events queued in all databases.</returns>
     /// <exception cref="InvalidOperationException">Row-level security can hide events.</exception>
-    public Task<int> RetryAsync(CancellationToken cancellation = default) => QueueInvalidAsync(null, cancellation);
+    public Task<int> RetryAsync(CancellationToken cancellation = default) => QueueRejectedAsync(null, cancellation);
 
-    /// <summary>Queues the named subscriptions' events that were rejected as <see cref="RejectReason.Invalid"/> again.</summary>
+    /// <summary>Like <see cref="RetryAsync(CancellationToken)"/>, but only for the named subscriptions.</summary>
     /// <param name="subscriptions">The subscription ids. No other subscription's events are queued.</param>
     /// <param name="cancellation">Stops queuing events.</param>
     /// <inheritdoc cref="RetryAsync(CancellationToken)"/>
     public Task<int> RetryAsync(IEnumerable<string> subscriptions, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(subscriptions);
-        return QueueInvalidAsync(subscriptions.ToHashSet(StringComparer.Ordinal), cancellation);
+        return QueueRejectedAsync(subscriptions.ToHashSet(StringComparer.Ordinal), cancellation);
     }
 
     /// <summary>
@@ -368,16 +369,16 @@ public sealed class LessonOutbox
         }
     }
 
-    private async Task<int> QueueInvalidAsync(HashSet<string>? subscriptions, CancellationToken cancellation)
+    private async Task<int> QueueRejectedAsync(HashSet<string>? subscriptions, CancellationToken cancellation)
     {
         var total = 0;
         foreach (var table in _tables)
         {
-            var rows = await table.Invalid.ListAsync(subscriptions, cancellation).ConfigureAwait(false);
-            var queued = await table.Invalid.RetryAsync(rows, cancellation).ConfigureAwait(false);
+            var rows = await table.Rejected.ListAsync(subscriptions, cancellation).ConfigureAwait(false);
+            var queued = await table.Rejected.RetryAsync(rows, cancellation).ConfigureAwait(false);
             SignalAdded();
-            var stillInvalid = rows.Count(row => row.State == InvalidRowState.StillInvalid);
-            var corrected = rows.Count(row => row.State == InvalidRowState.Corrected);
+            var stillInvalid = rows.Count(row => row.State == RejectedRowState.StillInvalid);
+            var corrected = rows.Count(row => row.State == RejectedRowState.Corrected);
             OutboxLog.Retrying(_logger, queued, table.DatabaseName, stillInvalid, corrected);
             total += queued;
         }

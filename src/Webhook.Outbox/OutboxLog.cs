@@ -27,8 +27,8 @@ internal static partial class OutboxLog
     [LoggerMessage(
         LogLevel.Warning,
         "Resent {Type} events for {Subscription} are being rejected, because the subscription no longer selects that type. They "
-            + "stay in lesson_outbox_kept. If a restore or failover lost the selection, select the type again, then run "
-            + "'webhook outbox resend --since TIME --subscription ID', or call ResendAsync with the subscription's id")]
+            + "stay in lesson_outbox for 30 days. To deliver them, select the type again, then run "
+            + "'webhook outbox retry --subscription ID', or call RetryAsync with the subscription's id")]
     public static partial void TypeUnselected(ILogger logger, string type, string subscription);
 
     [LoggerMessage(

@@ -19,7 +19,7 @@ internal static class RetryCommand
             Description = "Retry only this subscription's events. Can be repeated",
             HelpName = "id",
         };
-        var retry = new Command("retry", "Queue the events that were rejected as Invalid again, in your service's database")
+        var retry = new Command("retry", "Queue events again that were rejected as Invalid, or resent with an unselected type")
         {
             OutboxConnection.Option, subscriptions, Confirmation.Yes,
         };
@@ -31,16 +31,16 @@ internal static class RetryCommand
     {
         OutboxCommands.CheckSubscriptions(named);
         var table = OutboxConnection.From(parsed).CreateTable(TimeSpan.Zero, new StandardErrorLogger("Warning"));
-        var rows = await table.Invalid.ListAsync(named is [] ? null : named.ToHashSet(StringComparer.Ordinal), default);
+        var rows = await table.Rejected.ListAsync(named is [] ? null : named.ToHashSet(StringComparer.Ordinal), default);
         var byState = rows.ToLookup(row => row.State);
-        if (byState.Contains(InvalidRowState.Retryable))
+        if (byState.Contains(RejectedRowState.Retryable))
         {
-            Confirm(parsed, CountBySubscription(byState[InvalidRowState.Retryable]));
+            Confirm(parsed, CountBySubscription(byState[RejectedRowState.Retryable]));
         }
 
-        var queued = await table.Invalid.RetryAsync(rows, default);
-        var stillInvalid = byState[InvalidRowState.StillInvalid].Count();
-        var corrected = byState[InvalidRowState.Corrected].Count();
+        var queued = await table.Rejected.RetryAsync(rows, default);
+        var stillInvalid = byState[RejectedRowState.StillInvalid].Count();
+        var corrected = byState[RejectedRowState.Corrected].Count();
         if (ApiConnection.PrintsJson(parsed))
         {
             var list = CountBySubscription(rows)
@@ -56,7 +56,7 @@ internal static class RetryCommand
         else if (rows.Count == 0)
         {
             var scope = named is [] ? "" : $" for {string.Join(", ", named)}";
-            Console.WriteLine($"The outbox has no events{scope} that were rejected as Invalid.");
+            Console.WriteLine($"The outbox has no events{scope} that were rejected as Invalid, or for their type.");
         }
         else
         {
@@ -82,7 +82,7 @@ internal static class RetryCommand
         }
     }
 
-    private static List<(string Subscription, int Count)> CountBySubscription(IEnumerable<InvalidRow> rows) =>
+    private static List<(string Subscription, int Count)> CountBySubscription(IEnumerable<RejectedRow> rows) =>
     [
         .. rows.CountBy(row => row.Subscription)
             .OrderByDescending(count => count.Value).ThenBy(count => count.Key, StringComparer.Ordinal)

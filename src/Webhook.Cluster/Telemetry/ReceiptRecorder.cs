@@ -21,4 +21,7 @@ public sealed class ReceiptRecorder(WebhookMeter meter, RejectionLog rejections,
             accepting.Add(receipt.SubscriptionId);
         }
     }
+
+    /// <summary>Takes an outbox's report that an unselected event was once accepted. Its receipt was already counted.</summary>
+    public void RecordUnselectedResend(Rejected report) => rejections.RecordAny(report, payload: default);
 }

@@ -5,7 +5,10 @@ namespace Webhook.Domain;
 
 /// <summary>The trace of a rejected event. It contains no learner data.</summary>
 /// <param name="EventId">The event's id; null if the id was invalid.</param>
-/// <param name="Reason">Why the event was rejected. <c>NoSubscription</c> means that the subscription was cancelled.</param>
+/// <param name="Reason">
+/// Why the event was rejected. <c>NoSubscription</c> means that the subscription was cancelled. With the field <c>type</c>, it
+/// means that an outbox resent an accepted event whose type was no longer selected.
+/// </param>
 /// <param name="Field">The first invalid field; null if there is none, or if its name could contain learner data.</param>
 /// <param name="Retryable">Whether the sender was asked to retry, so that the event may have been accepted since.</param>
 /// <param name="At">When the event was last rejected for this reason, in UTC.</param>
@@ -20,7 +23,7 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Problem { get; init; }
 
-    /// <summary>True if the subscription is known to have accepted an event with this id since. Omitted otherwise.</summary>
+    /// <summary>True if the subscription is known to have accepted this id and type since. Omitted otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AcceptedLater { get; init; }
 
@@ -32,12 +35,15 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LessonSummary? Lesson { get; init; }
 
-    /// <summary>The event's type, or <c>(invalid name)</c>. Omitted for a lesson, and if no type could be read.</summary>
+    /// <summary>The event's type, or <c>(invalid name)</c>. Omitted if the event counts as a lesson.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Type { get; init; }
 
     /// <summary>Whether the rejection causes a warning. A cancelled subscription no longer wanted the event.</summary>
-    internal bool IsFinal => !Retryable && Reason != RejectReason.NoSubscription;
+    internal bool IsFinal => !Retryable && (Reason != RejectReason.NoSubscription || IsUnselected);
+
+    /// <summary>Whether the type was not selected. Such a rejection is stored only if the event was once accepted.</summary>
+    internal bool IsUnselected => Reason == RejectReason.NoSubscription && Field == EventType.Field;
 
     /// <summary>Whether the sender left further rejections unreported. Only counted, never stored with the event.</summary>
     internal bool HasMore { get; init; }
@@ -49,11 +55,15 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
     internal EventFields Fields => EventFields.None with { Lesson = Lesson, Type = Type };
 
     /// <summary>The reason, for a place that does not show the type next to it.</summary>
-    internal string DetailWithType => Type is null or EventType.InvalidName ? Detail : $"{Detail} The event's type is {Type}.";
+    internal string DetailWithType =>
+        IsUnselected || Type is null or EventType.InvalidName ? Detail : $"{Detail} The event's type is {Type}.";
 
     /// <summary>A description of the reason. The wording may change.</summary>
     public string Detail => Reason switch
     {
+        _ when IsUnselected =>
+            $"An outbox resent an accepted event, but the type {Type ?? EventType.Lesson} was no longer selected. "
+                + "Select the type, then have an operator run 'webhook outbox retry'.",
         RejectReason.NoSubscription => "The subscription was cancelled.",
         RejectReason.Invalid when Field is not null => $"The field {Field} is {Problem ?? "missing, unknown or invalid"}.",
         RejectReason.Invalid => Problem is null ? "The payload is invalid." : $"A field is {Problem}.",
@@ -78,6 +88,13 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
         Type = EventType.Clean(receipt.Type),
         HasMore = receipt.HasMore == true,
     };
+
+    /// <summary>
+    /// Whether two events with the same id can be the same event. Null is a lesson. An invalid name may have been meant for any
+    /// other type.
+    /// </summary>
+    internal static bool IsSameType(string? a, string? b) =>
+        a == b || (a is not null && b is not null && (a == EventType.InvalidName || b == EventType.InvalidName));
 
     private static bool IsFieldCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-';
 }

@@ -19,7 +19,12 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
     private readonly LessonEventSenderOptions _options;
     private readonly PendingReceipts _receipts;
     private readonly ISenderTransport _transport;
-    private readonly RejectionReports _reports = new(TimeProvider.System);
+
+    // Separate rate limits, because nodes discard most reports of invalid typed events, which must not crowd out the others.
+    private readonly RejectionReports _lessonReports = new(TimeProvider.System);
+    private readonly RejectionReports _typedReports = new(TimeProvider.System);
+    private readonly RejectionReports _resendReports = new(TimeProvider.System);
+
     private readonly FairSemaphore _inFlight;
     private readonly CancellationTokenSource _disposed = new();
     private readonly ConnectionMonitor _monitor;
@@ -153,13 +158,23 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
             return SendCoreAsync(checkedEvent.Canonical!, cancellation);
         }
 
-        var type = EventType.Read(original.SubscriptionId, original.Payload);
-        if (_reports.Create(rejection with { Type = type }) is { } report)
-        {
-            _transport.Report(report.WithDetailsOf(original.Payload));
-        }
-
+        Report(original, rejection);
         return Task.FromResult<Receipt>(rejection);
+    }
+
+    private void Report(RenderedEvent rendered, Rejected rejection)
+    {
+        var type = EventType.Read(rendered.SubscriptionId, rendered.Payload);
+        var reports = (EventType.IsUnselected(rejection), type) switch
+        {
+            (true, _) => _resendReports,
+            (_, null) => _lessonReports,
+            _ => _typedReports,
+        };
+        if (reports.Create(rejection with { Type = type }) is { } report)
+        {
+            _transport.Report(report.WithDetailsOf(rendered.Payload));
+        }
     }
 
     private async Task<Receipt> SendCoreAsync(RenderedEvent rendered, CancellationToken cancellation)
@@ -177,6 +192,11 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
         {
             var receipt = await SendUntilFinalAsync(rendered, cancellation, stopping).ConfigureAwait(false);
             Tracing.SetRejection(activity, (receipt as Rejected)?.Reason);
+            if (rendered.WasAccepted && EventType.IsUnselected(receipt))
+            {
+                Report(rendered, (Rejected)receipt);
+            }
+
             return receipt;
         }
         catch (OperationCanceledException e) when (cancellation.IsCancellationRequested)

@@ -22,6 +22,9 @@ public sealed record RenderedEvent(
     /// <summary>Null unless <see cref="AsOutboxRow"/> created the event. Not serialized.</summary>
     internal Action<Rejected>? OutboxCallback { get; private init; }
 
+    /// <summary>False unless <see cref="AsOnceAccepted"/> created the event. Not serialized.</summary>
+    internal bool WasAccepted { get; private init; }
+
     /// <summary>
     /// Returns a copy for an outbox to send. If unknown fields are the copy's only fault, <see cref="LessonEventSender"/> sends
     /// it anyway, because the nodes may be newer than the outbox. This also works through a wrapper around the sender.
@@ -32,6 +35,12 @@ public sealed record RenderedEvent(
         ArgumentNullException.ThrowIfNull(onTemporaryRejection);
         return this with { OutboxCallback = onTemporaryRejection };
     }
+
+    /// <summary>
+    /// Returns a copy for an outbox to resend, if the cluster has accepted the event before. If its type is no longer selected,
+    /// <see cref="LessonEventSender"/> reports that to the cluster, which lists the event as rejected.
+    /// </summary>
+    public RenderedEvent AsOnceAccepted() => this with { WasAccepted = true };
 
     /// <summary>Compares the ids and the payload bytes.</summary>
     public bool Equals(RenderedEvent? other) =>

@@ -135,12 +135,13 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
     /// <summary>Reads one batch of the events whose receipt is before a time, oldest first.</summary>
     public Task<List<(long Id, DateTimeOffset ReceivedAt)>> ReadExpiredAsync(
         DateTimeOffset before, CancellationToken cancellation) =>
-        // Spare rows whose copy is still unsent. The copy would otherwise look like a new event, and be kept all over again.
+        // Spare rows whose copy is unsent, or waits for its type to be selected. The copy would otherwise look like a new event.
         // PostgreSQL could run NOT EXISTS by reading the outbox's whole backlog.
         database.ReadAsync(
             sql => $"SELECT id, {sql.InMilliseconds("received_at")} AS received FROM lesson_outbox_kept k "
                 + $"WHERE received_at < {sql.Literal(before)} "
-                + "AND (SELECT 1 FROM lesson_outbox e WHERE e.id = k.id AND e.expires_at IS NULL) IS NULL "
+                + "AND (SELECT 1 FROM lesson_outbox e WHERE e.id = k.id "
+                + $"AND (e.expires_at IS NULL OR {RejectedRows.IsUnselected})) IS NULL "
                 + $"ORDER BY received_at LIMIT {OutboxDatabase.BatchSize}",
             [], row => (row.GetInt64(0), DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(1))), cancellation);
 
@@ -172,12 +173,26 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
             if (ids.Count > 0)
             {
                 queued += await database.WriteAsync(sql => Copy(sql, ids), [], cancellation).ConfigureAwait(false);
+                queued += await QueueUnselectedAsync(ids, cancellation).ConfigureAwait(false);
             }
 
             next = (batch.Count == 0 ? last : batch[^1].Id) + 1;
         }
 
         return queued;
+    }
+
+    /// <summary>Queues the copies that an earlier resend has left in the outbox, because their type was not selected.</summary>
+    private async Task<int> QueueUnselectedAsync(List<long> ids, CancellationToken cancellation)
+    {
+        // Reads first, because the role of a tool that only resends may lack the right to update.
+        var list = string.Join(',', ids.Select(id => id.ToString(CultureInfo.InvariantCulture)));
+        var rejected = await database.ReadIdsAsync(
+            _ => $"SELECT id FROM lesson_outbox WHERE id IN ({list}) AND {RejectedRows.IsUnselected}", cancellation)
+            .ConfigureAwait(false);
+        return rejected.Count == 0
+            ? 0
+            : await database.WriteAsync(sql => sql.ForRows(rejected, RejectedRows.Queue), [], cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Counting makes PostgreSQL use the index on received_at, instead of scanning by id for the first match.</summary>

@@ -40,7 +40,7 @@ internal sealed class OutboxTable
         Kept = keepAccepted > TimeSpan.Zero ? new KeptTable(_database, keepAccepted) : null;
         Checkpoints = new CheckpointStore(_database, keepAccepted);
         Eraser = new LearnerEraser(_database, keepsEvents: Kept is not null);
-        Invalid = new InvalidRows(_database);
+        Rejected = new RejectedRows(_database);
         PublicAccess = new PublicAccess(_database);
         StrayTables = new StrayTables(_database);
     }
@@ -49,7 +49,7 @@ internal sealed class OutboxTable
 
     public LearnerEraser Eraser { get; }
 
-    public InvalidRows Invalid { get; }
+    public RejectedRows Rejected { get; }
 
     public PublicAccess PublicAccess { get; }
 
@@ -210,14 +210,17 @@ internal sealed class OutboxTable
         // Sorted here, because a large payload may not fit into MySQL's sort buffer.
         return [.. events.OfType<StoredEvent>().OrderBy(stored => stored.Id)];
 
-        StoredEvent ToEvent(DbDataReader row) => new(
-            row.GetInt64(0),
+        StoredEvent ToEvent(DbDataReader row)
+        {
             // SQLite's substr returns null for an empty payload.
-            new RenderedEvent(row.GetString(1), row.GetString(2), row.IsDBNull(3) ? null : row.GetFieldValue<byte[]>(3))
+            var payload = row.IsDBNull(3) ? null : row.GetFieldValue<byte[]>(3);
+            var rendered = new RenderedEvent(row.GetString(1), row.GetString(2), payload)
             {
                 TraceParent = row.IsDBNull(4) ? null : row.GetString(4),
-            }.AsOutboxRow(FullQueues.Observe),
-            row.IsDBNull(5) ? KeptRow.None : (KeptRow)row.GetInt32(5));
+            }.AsOutboxRow(FullQueues.Observe);
+            var kept = row.IsDBNull(5) ? KeptRow.None : (KeptRow)row.GetInt32(5);
+            return new StoredEvent(row.GetInt64(0), kept == KeptRow.Accepted ? rendered.AsOnceAccepted() : rendered, kept);
+        }
     }
 
     /// <summary>Reads each subscription's oldest unsent row and its number of unsent rows, within a range of ids.</summary>
@@ -251,8 +254,10 @@ internal sealed class OutboxTable
     {
         // Sorted, so that two instances cannot deadlock. Each statement names one id; see SqlDialect.MySql.
         var sorted = events.OrderBy(sent => sent.Stored.Id).ToList();
+        // A resent event's receipt renews its kept row, so that the next restore resends and reports it again.
+        var resent = sorted.FindAll(sent => sent.Stored.IsResent);
         return _database.WriteAsync(
-            sql => string.Concat(sorted.Select((sent, i) => sql.ForRows(
+            sql => KeptTable.Keep(sql, resent) + string.Concat(sorted.Select((sent, i) => sql.ForRows(
                 [sent.Stored.Id],
                 row => $"UPDATE lesson_outbox SET reason = @r{i}, expires_at = {sql.NowPlus(Retention)} WHERE {row}"))),
             sorted.Select((sent, i) => ($"r{i}", (object?)Describe((Rejected)sent.Receipt))), cancellation);
@@ -328,7 +333,17 @@ internal enum KeptRow
 }
 
 /// <summary>An event with its final receipt.</summary>
-internal sealed record SentEvent(StoredEvent Stored, Receipt Receipt);
+internal sealed record SentEvent(StoredEvent Stored, Receipt Receipt)
+{
+    /// <summary>Whether the row stays in <c>lesson_outbox</c>, marked as rejected.</summary>
+    public bool StaysRejected => Receipt switch
+    {
+        Rejected { Reason: RejectReason.NoSubscription, Field: var name } => name == "type" && Stored.Kept == KeptRow.Accepted,
+        // A rejected copy is deleted: its kept row remains, and 30 more days would extend the event's life.
+        Rejected => !Stored.IsResent,
+        _ => false,
+    };
+}
 
 /// <param name="Count">The number of unsent events.</param>
 /// <param name="OldestSeenAt">When the oldest of them was first seen.</param>

@@ -5,6 +5,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
+[HasSystemTests]
 public sealed class TypedRowsTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private const string Assigned = "course.assigned";
@@ -84,7 +85,7 @@ public sealed class TypedRowsTests(ServiceDatabases databases) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Each_resent_row_is_sent_and_a_lost_selection_is_logged_once_with_its_type_and_the_way_to_resend()
+    public async Task Each_resent_row_is_sent_and_a_lost_selection_is_logged_once_with_its_type_and_the_way_to_retry()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
         RenderedEvent[] events =
@@ -110,7 +111,53 @@ public sealed class TypedRowsTests(ServiceDatabases databases) : IClassFixture<S
 
         Assert.Equal([.. events, .. events], _cluster.Rendered);
         var warning = Assert.Single(service.Log.Collector.GetSnapshot(), line => line.Level == LogLevel.Warning);
-        Assert.Matches($"{Completed}.*outbox resend.*--subscription", warning.Message);
+        Assert.Matches($"{Completed}.*outbox retry.*--subscription", warning.Message);
+    }
+
+    [Theory]
+    [InlineData(ServiceDatabases.Sqlite)]
+    [InlineData(ServiceDatabases.PostgreSql)]
+    [InlineData(ServiceDatabases.MariaDb)]
+    public async Task A_once_accepted_row_of_an_unselected_type_stays_rejected_until_it_is_accepted_again(string kind)
+    {
+        const string longAgo = "'2000-01-01 00:00:00'";
+        var database = await databases.NewAsync(kind, Keep);
+        var outbox = new LessonOutbox(database.Connect, new LessonOutboxOptions { KeepAccepted = Keep });
+        await database.CommitEventsAsync(outbox, Typed("a", "accepted", Completed), Typed("a", "never", Assigned));
+        await SendAsync(e => e.EventId == "never" ? Unselected(e) : null);
+
+        // Another resend, as after a second restore, sends the rejected row again.
+        for (var resend = 0; resend < 2; resend++)
+        {
+            await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {longAgo}");
+            Assert.Equal(2, await outbox.ResendAsync(DateTimeOffset.UnixEpoch, ["a"]));
+            await SendAsync(Unselected);
+            Assert.Equal(["accepted"], await ReadRejectedAsync());
+            Assert.Empty(await database.ReadAsync($"SELECT id FROM lesson_outbox_kept WHERE received_at = {longAgo}"));
+        }
+
+        // A retry comes too early, and after the keep period.
+        await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {longAgo}");
+        await KeptEventPurge.PurgeBatchAsync(new OutboxTable(database.Connect, Keep), usesCheckpoints: false, default);
+        Assert.Equal(["accepted"], await database.KeptIdsAsync());
+        Assert.Equal(1, await outbox.RetryAsync());
+        await SendAsync(Unselected);
+        Assert.Equal(["accepted"], await ReadRejectedAsync());
+
+        Assert.Equal(1, await outbox.RetryAsync());
+        await SendAsync(_ => null);
+        Assert.Empty(await ReadRejectedAsync());
+        Assert.Equal(["accepted"], _cluster.Rendered.Where(e => e.WasAccepted).Select(e => e.EventId).Distinct());
+
+        Task<List<string>> ReadRejectedAsync() =>
+            database.ReadAsync("SELECT event_id FROM lesson_outbox WHERE reason LIKE 'NoSubscription (type)%'");
+
+        async Task SendAsync(Func<RenderedEvent, Receipt?> answer)
+        {
+            _cluster.Answer = answer;
+            await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
+            await database.UntilHandedOverAsync();
+        }
     }
 
     private static RenderedEvent Typed(string subscription, string id, string type) =>

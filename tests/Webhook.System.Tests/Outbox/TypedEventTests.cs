@@ -103,27 +103,28 @@ public sealed class TypedEventTests(SharedNode shared) : IClassFixture<SharedNod
     }
 
     [Fact]
-    public async Task Outbox_retry_queues_the_typed_rows_that_the_previous_release_rejected()
+    public async Task A_report_that_the_previous_release_refuses_costs_no_event()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        const string id = "typed-retried";
-        await SubscribeAsync(id, endpoint.Url, Types);
-        await CommitAsync(Typed(id, "course"));
-        using (var old = new RelayProcess(DatabaseUrl, SharedSetup with { Program = await ReleasedNode.GetProgramAsync() }))
+        await using var server = await PostgresServer.StartNewAsync();
+        using var old = new NodeProcess(
+            new NodeSetup { Database = server.Database, Program = await ReleasedNode.GetProgramAsync() });
+        await old.StartAsync();
+        await old.PutSubscriptionAsync("a", new { callback_url = endpoint.Url });
+        await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { Url = $"{old.Setup.Url}" });
+
+        for (var i = 0; i < 3; i++)
         {
-            await old.UntilLoggedAsync("was rejected");
-            await old.StopAsync();
+            Assert.Equal("type", Assert.IsType<Rejected>(await sender.SendAsync(Typed("a", $"t{i}").AsOnceAccepted())).Field);
+            Assert.IsNotType<Rejected>(await sender.SendAsync(Lessons.Sample("a", $"lesson-{i}")));
         }
 
-        await RunAsync("outbox", "retry", "--database", DatabaseUrl, "--yes");
-        using var relay = new RelayProcess(DatabaseUrl, SharedSetup);
-
-        await endpoint.CountAsync(1);
-        Assert.Equal(Typed(id, "course").Payload.ToArray(), endpoint.All[0].Body);
+        await endpoint.CountAsync(3);
     }
 
     [Fact]
-    public async Task After_a_restore_has_lost_a_list_the_relay_warns_and_its_advice_delivers_the_events()
+    [Trait("Category", "Gate")]
+    public async Task After_a_restore_has_lost_a_list_the_subscription_has_a_problem_whose_advice_delivers_the_events()
     {
         using var backup = new TempFolder();
         await using var server = await PostgresServer.StartNewAsync();
@@ -148,11 +149,16 @@ public sealed class TypedEventTests(SharedNode shared) : IClassFixture<SharedNod
         await node.StartAsync();
         (await node.Api.PostAsync("/v1/subscriptions/a/resume", null)).EnsureSuccessStatusCode();
         await relay.UntilLoggedAsync($"Resent {Course} events for a");
+        await Eventually.TrueAsync(HasAdviceAsync, "the subscription has a problem");
         await RunAsync(select);
-        await RunAsync("outbox", "resend", "--database", DatabaseUrl, "--since", "1h", "--subscription", "a");
+        await RunAsync("outbox", "retry", "--database", DatabaseUrl, "--subscription", "a", "--yes");
 
         await Eventually.TrueAsync(() => endpoint.Has("a", "course"), () => relay.Output);
+        await Eventually.TrueAsync(async () => !await HasAdviceAsync(), "the rejection is resolved");
         Assert.DoesNotContain("recreate", relay.Output, StringComparison.Ordinal);
+
+        async Task<bool> HasAdviceAsync() =>
+            (await node.Api.GetStringAsync("/v1/subscriptions/a")).Contains("outbox retry", StringComparison.Ordinal);
     }
 
     private static RenderedEvent Typed(string subscription, string id) => TypedEvent.Create(

@@ -7,6 +7,7 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// Holds rejections until they are stored. Final rejections that do not fit are still counted. Of the others, which senders
 /// repeat, only the latest are kept. Thread-safe.
 /// </summary>
+/// <remarks>Typed events get only half of the room, because they may turn out to be unselected, and be discarded.</remarks>
 internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
 {
     /// <summary>Limits the rejections that are not final, and their kinds.</summary>
@@ -18,8 +19,9 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
     private readonly Lock _gate = new();
     private readonly Queue<(string Subscription, RejectedEvent Event)> _final = [];
     private readonly Dictionary<(string Subscription, RejectReason Reason), Queue<RejectedEvent>> _others = [];
-    private readonly Dictionary<(string Subscription, string? Type), RejectionTally> _overflow = [];
+    private readonly Dictionary<RejectionSource, RejectionTally> _overflow = [];
     private long _bytes;
+    private long _typedBytes;
     private int _otherCount;
 
     /// <summary>The number of rejections, without the overflow.</summary>
@@ -42,10 +44,10 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
             {
                 AddOther(subscriptionId, rejected);
             }
-            else if (_bytes < maxBytes)
+            else if (_bytes < maxBytes && (rejected.Type is null || _typedBytes < maxBytes / 2))
             {
                 _final.Enqueue((subscriptionId, rejected));
-                _bytes += SizeOf(rejected);
+                AddBytes(rejected, SizeOf(rejected));
             }
             else if (isKnown || _overflow.Count < MaxOverflows)
             {
@@ -59,10 +61,10 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
         lock (_gate)
         {
             // Senders choose the types, so beyond the limit, further types count as lessons.
-            var key = (subscriptionId, tally.Latest.Type);
+            var key = RejectionSource.From(subscriptionId, tally.Latest);
             if (_overflow.Count >= MaxOverflows && !_overflow.ContainsKey(key))
             {
-                key = (subscriptionId, null);
+                key = key with { Type = null };
             }
 
             _overflow[key] = RejectionTally.Add(_overflow.GetValueOrDefault(key), tally)!;
@@ -78,7 +80,7 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
             while (batch.Count < count && _final.TryDequeue(out var next))
             {
                 batch.Add(next);
-                _bytes -= SizeOf(next.Event);
+                AddBytes(next.Event, -SizeOf(next.Event));
             }
 
             foreach (var (kind, events) in _others)
@@ -100,7 +102,7 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
     }
 
     /// <summary>Removes the counts of the rejections that did not fit, by subscription and type.</summary>
-    public Dictionary<(string Subscription, string? Type), RejectionTally> TakeOverflow()
+    public Dictionary<RejectionSource, RejectionTally> TakeOverflow()
     {
         lock (_gate)
         {
@@ -114,6 +116,12 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
     private static int SizeOf(RejectedEvent e) =>
         400 + (2 * new[] { e.EventId, e.Type, e.Learner?.Email, e.Learner?.Id, e.Lesson?.Id, e.Lesson?.Title }
             .Sum(text => text?.Length ?? 0));
+
+    private void AddBytes(RejectedEvent rejected, int bytes)
+    {
+        _bytes += bytes;
+        _typedBytes += rejected.Type is null ? 0 : bytes;
+    }
 
     private void AddOther(string subscriptionId, RejectedEvent rejected)
     {
@@ -135,4 +143,14 @@ internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
         events.Enqueue(rejected);
         _otherCount++;
     }
+}
+
+/// <summary>What decides whether a rejection concerns its subscription.</summary>
+/// <param name="Subscription">The subscription id, which may be unknown.</param>
+/// <param name="Type">Null for a lesson.</param>
+/// <param name="WasAccepted">If true, the rejection concerns the subscription although the type is not selected.</param>
+internal readonly record struct RejectionSource(string Subscription, string? Type, bool WasAccepted)
+{
+    public static RejectionSource From(string subscription, RejectedEvent rejected) =>
+        new(subscription, rejected.Type, rejected.IsUnselected);
 }

@@ -24,7 +24,10 @@ internal sealed class RejectionLedger(Database database, int maxTracked = Reject
 
     /// <summary>An event that gets several of these reasons counts once. A conflict is a different event.</summary>
     private static readonly List<string> ResendableReasons =
-        [nameof(RejectReason.Invalid), nameof(RejectReason.TooLarge), nameof(RejectReason.OutboxFull)];
+    [
+        nameof(RejectReason.Invalid), nameof(RejectReason.TooLarge), nameof(RejectReason.OutboxFull),
+        nameof(RejectReason.NoSubscription),
+    ];
 
     private static readonly List<string> ConflictReason = [nameof(RejectReason.Conflict)];
 
@@ -57,8 +60,9 @@ internal sealed class RejectionLedger(Database database, int maxTracked = Reject
             {
                 var row = From(id, counts[id].Generation, rejected, key);
                 var previous = ReasonsLike(rejected.Reason).Select(reason => rows.GetValueOrDefault((id, reason, row.EventId)))
-                    .FirstOrDefault(r => r?.Status == Unresolved);
-                foreach (var written in Apply(rejected, row, previous, counts[id]))
+                    .FirstOrDefault(r => r?.Status == Unresolved && IsSameEvent(r, row));
+                var isTaken = rows.GetValueOrDefault(row.Key) is { Status: Unresolved } stored && !IsSameEvent(stored, row);
+                foreach (var written in Apply(rejected, row, previous, isTaken, counts[id]))
                 {
                     rows[written.Key] = written;
                     changed.Add(written.Key);
@@ -132,6 +136,10 @@ internal sealed class RejectionLedger(Database database, int maxTracked = Reject
     private static List<string> ReasonsLike(RejectReason reason) =>
         reason == RejectReason.Conflict ? ConflictReason : ResendableReasons;
 
+    /// <summary>Compares rows with the same event id. Invalid ids share one row.</summary>
+    private static bool IsSameEvent(RejectionRecord a, RejectionRecord b) =>
+        a.EventId.Length == 0 || RejectedEvent.IsSameType(a.EventType, b.EventType);
+
     private static async Task TrimAsync(
         IQueryable<RejectionRecord> table, RejectReason reason, List<string> ids, CancellationToken cancellationToken)
     {
@@ -156,18 +164,21 @@ internal sealed class RejectionLedger(Database database, int maxTracked = Reject
         }
     }
 
-    /// <summary>Counts a rejection, given its event's unresolved row if there is one. Returns the rows to write.</summary>
+    /// <summary>
+    /// Counts a rejection, given its event's unresolved row if there is one. Returns the rows to write.
+    /// <paramref name="isTaken"/> says that the row's key belongs to an unresolved event of another type, whose row must stay.
+    /// </summary>
     private RejectionRecord[] Apply(
-        RejectedEvent rejected, RejectionRecord row, RejectionRecord? previous, RejectionCounts counts)
+        RejectedEvent rejected, RejectionRecord row, RejectionRecord? previous, bool isTaken, RejectionCounts counts)
     {
         if (!rejected.IsFinal)
         {
             // A request to retry does not resolve an earlier final rejection.
-            return previous?.Reason == row.Reason ? [] : [row];
+            return isTaken || previous?.Reason == row.Reason ? [] : [row];
         }
 
         var tally = RejectionTally.From(rejected);
-        if (rejected.EventId is null || (previous is null && counts.Tracked?.Count >= maxTracked))
+        if (rejected.EventId is null || isTaken || (previous is null && counts.Tracked?.Count >= maxTracked))
         {
             // Invalid ids share one row, as an example.
             counts.AddUntracked(tally);

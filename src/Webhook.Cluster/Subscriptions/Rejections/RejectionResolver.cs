@@ -2,8 +2,11 @@ using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Actors.Serialization;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
@@ -15,14 +18,17 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// no actor is woken, and nothing is written unless a rejection is resolved. What a crash skips is found after the next event.
 /// </summary>
 public sealed partial class RejectionResolver(
-    Database database, RejectionTable table, AcceptingSubscriptions accepting, SubscriptionClient client, TimeProvider clock,
-    ILogger<RejectionResolver> log) : SweepService(PollInterval, clock)
+    Database database, RejectionTable table, AcceptingSubscriptions accepting, SubscriptionClient client, JournalReader journal,
+    TimeProvider clock, ILogger<RejectionResolver> log) : SweepService(PollInterval, clock)
 {
     /// <summary>Subscriptions for one query.</summary>
     private const int MaxLookups = 500;
 
     /// <summary>Event ids for one message.</summary>
     private const int MaxEvents = 1_000;
+
+    /// <summary>Journal records for one query.</summary>
+    private const int MaxRecords = 100;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
 
@@ -73,29 +79,59 @@ public sealed partial class RejectionResolver(
     private async Task<bool> ResolveAsync(string id, CancellationToken cancellationToken)
     {
         var open = await database.ReadAsync(
-            connection => Open(connection).Where(r => r.Subscription == id).Select(r => new { r.EventId, r.Reason, r.RejectedAt })
+            connection => Open(connection).Where(r => r.Subscription == id)
+                .Select(r => new OpenRejection(r.EventId, r.EventType, r.Reason, r.Field, r.RejectedAt))
                 .ToListAsync(cancellationToken),
             cancellationToken);
-        // A full queue rejects only unknown ids, so any acceptance came later. An invalid event can reuse an accepted id.
-        var invalidAt = open.Where(r => r.Reason != nameof(RejectReason.OutboxFull)).ToLookup(r => r.EventId, r => r.RejectedAt);
-        List<string> accepted = [];
-        foreach (var chunk in open.Select(r => r.EventId).Distinct().Chunk(MaxEvents))
+        var byId = open.ToLookup(r => r.EventId);
+        List<OpenRejection> resolved = [];
+        foreach (var chunk in byId.Select(rows => rows.Key).Chunk(MaxEvents))
         {
-            if ((await client.AskAsync(new FindAcceptedEvents(id, chunk), cancellationToken)).Value is not { } reply)
+            var reply = await client.AskAsync(new FindAcceptedEvents(id, chunk), cancellationToken);
+            if (reply.Value is not { AcceptedAt: { } times, PayloadRecords: { } records, EventIds: var eventIds })
             {
                 break;
             }
 
-            accepted.AddRange(
-                reply.EventIds.Where((eventId, i) => invalidAt[eventId].All(at => reply.AcceptedAt?[i].UtcTicks >= at)));
+            var later = eventIds.Zip(times, records)
+                .Where(e => byId[e.First].All(rejection => rejection.Precedes(e.Second)))
+                .ToLookup(e => e.Third, e => e.First);
+            foreach (var (eventId, type) in await ReadTypesAsync(id, later, cancellationToken))
+            {
+                resolved.AddRange(byId[eventId].Where(rejection => RejectedEvent.IsSameType(rejection.Type, type)));
+            }
         }
 
-        if (accepted.Count > 0)
+        foreach (var type in resolved.GroupBy(r => r.Type, r => r.EventId))
         {
-            await table.MarkAcceptedAsync(id, accepted, new(open.Max(r => r.RejectedAt), TimeSpan.Zero), cancellationToken);
+            var until = new DateTimeOffset(open.Max(r => r.RejectedAt), TimeSpan.Zero);
+            await table.MarkAcceptedAsync(id, type.Key, type, until, cancellationToken);
         }
 
-        return accepted.Count > 0;
+        return resolved.Count > 0;
+    }
+
+    /// <summary>
+    /// Reads the types of accepted events, which the deduplication window lacks. An event whose payload has been deleted is left
+    /// out, because it may have had another type than the rejected event.
+    /// </summary>
+    private async Task<List<(string EventId, string? Type)>> ReadTypesAsync(
+        string id, ILookup<long, string> eventIdsByRecord, CancellationToken cancellationToken)
+    {
+        List<(string, string?)> types = [];
+        foreach (var records in eventIdsByRecord.Select(events => events.Key).Chunk(MaxRecords))
+        {
+            var rows = await journal.RowsAsync(id, records, cancellationToken);
+            types.AddRange(
+                from row in rows
+                where JournalRecords.WithPersonalData.Contains(row.Manifest)
+                let wanted = eventIdsByRecord[row.Record].ToHashSet()
+                from accepted in HistoryRecords.ReadParts(row).SelectMany(HistoryRecords.PayloadsIn)
+                where wanted.Contains(accepted.EventId)
+                select (accepted.EventId, EventType.FromCanonical(id, accepted.Payload.Span)));
+        }
+
+        return types;
     }
 
     /// <summary>A resend cannot resolve a conflict: the accepted event with its id is a different event.</summary>
@@ -109,5 +145,16 @@ public sealed partial class RejectionResolver(
                 || (r.AcceptedLater == null && r.Status == null && r.Retryable == 0)
                 // A resolved rejection is shown as not delivered, which a late resend must correct.
                 || (r.AcceptedLater == null && r.RejectedAt > since)));
+    }
+
+    private sealed record OpenRejection(string EventId, string? Type, string Reason, string Field, long RejectedAt)
+    {
+        /// <summary>
+        /// A full queue and an unselected type reject only unknown ids, so any acceptance came later. An invalid event can reuse
+        /// an accepted id.
+        /// </summary>
+        public bool Precedes(DateTimeOffset acceptedAt) =>
+            (Reason, Field) is (nameof(RejectReason.OutboxFull), _) or (nameof(RejectReason.NoSubscription), EventType.Field)
+            || RejectedAt <= acceptedAt.UtcTicks;
     }
 }

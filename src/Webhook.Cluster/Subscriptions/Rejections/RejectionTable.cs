@@ -179,9 +179,13 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         }
     }
 
-    /// <summary>Resolves the rejections up to <paramref name="until"/> of events that were accepted since.</summary>
+    /// <summary>
+    /// Resolves the rejections up to <paramref name="until"/> of events that were accepted since. <paramref name="type"/> is the
+    /// type that the rejections have, or null for lessons.
+    /// </summary>
     public Task MarkAcceptedAsync(
-        string subscriptionId, IEnumerable<string> eventIds, DateTimeOffset until, CancellationToken cancellationToken) =>
+        string subscriptionId, string? type, IEnumerable<string> eventIds, DateTimeOffset until,
+        CancellationToken cancellationToken) =>
         Ledger.ChangeAsync(
             subscriptionId,
             async (rows, _) =>
@@ -190,7 +194,7 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
                 foreach (var chunk in eventIds.Chunk(1_000).Select(ids => ids.ToList()))
                 {
                     await rows.Where(r => r.Reason != nameof(Messages.RejectReason.Conflict) && chunk.Contains(r.EventId))
-                        .Where(r => r.RejectedAt <= ticks)
+                        .Where(r => r.EventType == type && r.RejectedAt <= ticks)
                         .Set(r => r.AcceptedLater, 1).Set(r => r.Status, (int?)null).UpdateAsync(cancellationToken);
                 }
             },

@@ -38,7 +38,7 @@ public sealed partial class RejectionWriter(
 
     internal RejectionBuffer Buffer { get; init; } = new();
 
-    /// <summary>Buffers a rejection. It is discarded later if its subscription is unknown or has not selected its type.</summary>
+    /// <summary>Buffers a rejection. It is discarded later if it does not concern any subscription.</summary>
     public void Add(string subscriptionId, RejectedEvent rejected)
     {
         Buffer.Add(subscriptionId, rejected, directory.IsKnown(subscriptionId));
@@ -112,8 +112,9 @@ public sealed partial class RejectionWriter(
         try
         {
             _batch = _batch.Count > 0 ? _batch : Buffer.Take(RejectionLedger.BatchSize);
-            var unwanted = await FindUnwantedAsync(_batch.ConvertAll(r => (r.Subscription, r.Event.Type)), cancellationToken);
-            _batch.RemoveAll(r => unwanted.Contains((r.Subscription, r.Event.Type)));
+            var sources = _batch.ConvertAll(r => RejectionSource.From(r.Subscription, r.Event));
+            var unwanted = await FindUnwantedAsync(sources, cancellationToken);
+            _batch.RemoveAll(r => unwanted.Contains(RejectionSource.From(r.Subscription, r.Event)));
             await table.AddAsync(_batch, cancellationToken);
             foreach (var (id, rejected) in _batch)
             {
@@ -160,9 +161,9 @@ public sealed partial class RejectionWriter(
         }
         finally
         {
-            foreach (var ((id, _), tally) in overflow)
+            foreach (var (source, tally) in overflow)
             {
-                Buffer.AddOverflow(id, tally);
+                Buffer.AddOverflow(source.Subscription, tally);
             }
         }
     }
@@ -176,17 +177,19 @@ public sealed partial class RejectionWriter(
     }
 
     /// <summary>An event is validated before its subscription is looked up or asked for its types.</summary>
-    private async Task<HashSet<(string Subscription, string? Type)>> FindUnwantedAsync(
-        List<(string Subscription, string? Type)> pairs, CancellationToken cancellationToken)
+    private async Task<HashSet<RejectionSource>> FindUnwantedAsync(
+        List<RejectionSource> sources, CancellationToken cancellationToken)
     {
-        var unknown = pairs.Select(pair => pair.Subscription).Where(id => !directory.IsKnown(id)).ToHashSet();
+        var unknown = sources.Select(source => source.Subscription).Where(id => !directory.IsKnown(id)).ToHashSet();
         if (unknown.Count > 0)
         {
             unknown.ExceptWith(await directory.FindAsync(unknown, cancellationToken));
         }
 
-        var isUnknown = pairs.ToLookup(pair => unknown.Contains(pair.Subscription));
-        return [.. isUnknown[true], .. await screen.FindUnselectedAsync(isUnknown[false], cancellationToken)];
+        var isUnknown = sources.ToLookup(source => unknown.Contains(source.Subscription));
+        var toScreen = isUnknown[false].Where(source => !source.WasAccepted).Select(source => (source.Subscription, source.Type));
+        var unselected = await screen.FindUnselectedAsync(toScreen, cancellationToken);
+        return [.. isUnknown[true], .. unselected.Select(pair => new RejectionSource(pair.Subscription, pair.Type, false))];
     }
 
     [LoggerMessage(LogLevel.Warning, "Failed to store rejected events; will retry: {Fault}")]

@@ -53,6 +53,10 @@ public sealed class RejectionResolverTests
     public void Acceptance_times_are_an_optional_field_between_nodes() =>
         GoldenFile.Check(ClusterRecords.Table, "cluster", new AcceptedEvents(["event-1"]) { AcceptedAt = [DateTimeOffset.UnixEpoch] }, "times");
 
+    [Fact]
+    public void Payload_records_are_an_optional_field_between_nodes() =>
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new AcceptedEvents(["event-1"]) { PayloadRecords = [7] }, "records");
+
     private static IEnumerable<string?> IdsOf(JsonElement list, Func<JsonElement, bool> matches) =>
         list.EnumerateArray().Where(matches).Select(e => e.GetProperty("event_id").GetString());
 }

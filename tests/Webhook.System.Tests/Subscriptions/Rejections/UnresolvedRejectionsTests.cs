@@ -65,7 +65,7 @@ public sealed class UnresolvedRejectionsTests : IDisposable
         await OpenAsync(provider);
         await _list.UpsertAsync([Row(Id, generation: 1, 1, "Idle")]);
         await _table.AddAsync([(Id, Invalid)], default);
-        await _table.MarkAcceptedAsync(Id, ["event-1"], DateTimeOffset.MaxValue, default);
+        await _table.MarkAcceptedAsync(Id, null, ["event-1"], DateTimeOffset.MaxValue, default);
 
         await _list.UpsertAsync([Row(Id, generation: 2, 2, "Idle")]);
         await _table.AddAsync([(Id, Invalid)], default);
@@ -80,7 +80,8 @@ public sealed class UnresolvedRejectionsTests : IDisposable
         await _table.AddAsync(Enumerable.Range(1, 160).Select(i => (Id, Event(i))), default);
         Assert.Equal((160, 10), await CountAsync());
 
-        await _table.MarkAcceptedAsync(Id, Enumerable.Range(1, 100).Select(i => $"event-{i}"), DateTimeOffset.MaxValue, default);
+        await _table.MarkAcceptedAsync(
+            Id, null, Enumerable.Range(1, 100).Select(i => $"event-{i}"), DateTimeOffset.MaxValue, default);
         Assert.Equal((60, 10), await CountAsync());
         Assert.Equal((Event(101).At, Event(160).At), ((await SummaryAsync())!.FirstAt, (await SummaryAsync())!.LatestAt));
 
@@ -107,7 +108,7 @@ public sealed class UnresolvedRejectionsTests : IDisposable
         var summary = await SummaryAsync();
         Assert.Equal((1, Now, full.At), (summary!.Count, summary.FirstAt, summary.LatestAt));
 
-        await _table.MarkAcceptedAsync(Id, ["another"], DateTimeOffset.MaxValue, default);
+        await _table.MarkAcceptedAsync(Id, null, ["another"], DateTimeOffset.MaxValue, default);
         Assert.Equal(summary, await SummaryAsync());
     }
 
@@ -180,7 +181,7 @@ public sealed class UnresolvedRejectionsTests : IDisposable
     {
         await OpenAsync(DatabaseProvider.Sqlite);
         await _table.AddAsync([(Id, Event(1) with { HasMore = true })], default);
-        await _table.MarkAcceptedAsync(Id, ["event-1"], DateTimeOffset.MaxValue, default);
+        await _table.MarkAcceptedAsync(Id, null, ["event-1"], DateTimeOffset.MaxValue, default);
         Assert.Equal((0, true), ((await SummaryAsync())!.Count, (await SummaryAsync())!.HasMore));
     }
 

@@ -82,6 +82,47 @@ public sealed class RejectionStorageTests : IDisposable
     }
 
     [Fact]
+    public async Task A_flood_of_unselected_events_leaves_room_for_lessons_and_hides_no_event_that_was_once_accepted()
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        var table = TableIn(database);
+        using var directory = new SubscriptionDirectory((_, _) => Task.FromResult<HashSet<string>>([$"subscription-{Id}"]));
+        using var writer = new RejectionWriter(
+            table, directory, new OnlyLessons(), new AcceptingSubscriptions(), TimeProvider.System,
+            NullLogger<RejectionWriter>.Instance);
+        for (var i = 0; i < 100_000; i++)
+        {
+            writer.Add(Id, Invalid with { EventId = $"typed-{i}", Type = "unselected" });
+        }
+
+        writer.Add(Id, Full(1));
+        writer.Add(Id, Full(2) with { Reason = RejectReason.NoSubscription, Field = "type", Type = "unselected" });
+        Assert.True(await writer.FlushAsync(default));
+
+        Assert.Equal([Full(1)], await table.LatestAsync(Id, generation: null, 10, default));
+        var rows = await new UnresolvedRejections(database).AddToAsync([ListRows.Row(Id, generation: 1, 1, "Idle")], default);
+        Assert.Equal((2, 1), (rows[0].Rejected!.Count, rows[0].Rejected!.Untracked));
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task A_rejection_of_another_type_with_the_same_id_neither_replaces_nor_resolves_a_lessons(string provider)
+    {
+        var table = TableIn(await AnyDatabase.OpenAsync(provider, _folder));
+        var lesson = Full(1);
+        var course = lesson with { Type = "course.completed", At = Now.AddMinutes(1) };
+        await table.AddAsync([(Id, lesson)], default);
+        await table.AddAsync([(Id, course with { Retryable = true }), (Id, course)], default);
+        await table.AddAsync([(Id, course with { Reason = RejectReason.TooLarge })], default);
+        Assert.Equal(3, (await table.ResolveAsync(Id, ["none"], null, default)).Remaining);
+
+        await table.MarkAcceptedAsync(Id, course.Type, ["event-1"], DateTimeOffset.MaxValue, default);
+
+        var stored = await table.LatestAsync(Id, generation: null, 10, default);
+        Assert.Equal([lesson], stored.Where(rejected => !rejected.AcceptedLater));
+    }
+
+    [Fact]
     public async Task Rejections_expire_with_delivery_statements()
     {
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);

@@ -218,7 +218,9 @@ public sealed record DeliveryStatus(
     private static string AdviceFor(RejectionSummary rejected)
     {
         const string byOperator = "until an operator marks them as resolved.";
-        var resend = $"The platform must resend the events {rejected.DescribePeriod()}.";
+        var resend = rejected.Reason == RejectReason.NoSubscription
+            ? "The platform's outbox keeps these events for 30 days."
+            : $"The platform must resend the events {rejected.DescribePeriod()}.";
         return rejected switch
         {
             { HasMore: true } =>

@@ -4,21 +4,28 @@ using Webhook.Messages;
 
 namespace Webhook.Outbox;
 
-/// <summary>The rows of <c>lesson_outbox</c> that were rejected as <see cref="RejectReason.Invalid"/>.</summary>
-internal sealed class InvalidRows(OutboxDatabase database)
+/// <summary>
+/// The rejected rows of <c>lesson_outbox</c> that a retry can help: those that were <see cref="RejectReason.Invalid"/>, and
+/// resent events whose type was no longer selected.
+/// </summary>
+internal sealed class RejectedRows(OutboxDatabase database)
 {
-    private const string IsInvalid = $"expires_at IS NOT NULL AND reason LIKE '{nameof(RejectReason.Invalid)}%'";
+    /// <summary>No other row stays in the table with this reason.</summary>
+    public const string IsUnselected = $"reason LIKE '{nameof(RejectReason.NoSubscription)}%'";
+
+    private const string IsRejected =
+        $"expires_at IS NOT NULL AND (reason LIKE '{nameof(RejectReason.Invalid)}%' OR {IsUnselected})";
 
     /// <summary>Lists the rows, oldest first, and decides which are worth a retry.</summary>
     /// <param name="subscriptions">The subscriptions to include; null for all.</param>
     /// <param name="cancellation">Cancels the queries.</param>
-    public async Task<List<InvalidRow>> ListAsync(IReadOnlySet<string>? subscriptions, CancellationToken cancellation)
+    public async Task<List<RejectedRow>> ListAsync(IReadOnlySet<string>? subscriptions, CancellationToken cancellation)
     {
         await database.RequireAllRowsAsync(cancellation).ConfigureAwait(false);
-        var rows = new List<InvalidRow>();
+        var rows = new List<RejectedRow>();
         var after = long.MinValue;
         while (await database.ReadAsync(
-                sql => $"SELECT id, {sql.SubscriptionId} FROM lesson_outbox WHERE id > @after AND id <> 0 AND {IsInvalid} "
+                sql => $"SELECT id, {sql.SubscriptionId} FROM lesson_outbox WHERE id > @after AND id <> 0 AND {IsRejected} "
                     + $"ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
                 [("after", after)], row => (Id: row.GetInt64(0), Subscription: row.GetString(1)),
                 cancellation).ConfigureAwait(false) is { Count: > 0 } batch)
@@ -33,14 +40,14 @@ internal sealed class InvalidRows(OutboxDatabase database)
         }
 
         var corrected = await FindCorrectedAsync(rows, cancellation).ConfigureAwait(false);
-        return rows.ConvertAll(row => corrected.Contains(row.Id) ? row with { State = InvalidRowState.Corrected } : row);
+        return rows.ConvertAll(row => corrected.Contains(row.Id) ? row with { State = RejectedRowState.Corrected } : row);
     }
 
     /// <summary>Queues the retryable rows again, and returns their number.</summary>
-    public async Task<int> RetryAsync(IEnumerable<InvalidRow> rows, CancellationToken cancellation)
+    public async Task<int> RetryAsync(IEnumerable<RejectedRow> rows, CancellationToken cancellation)
     {
         var queued = 0;
-        var retryable = rows.Where(row => row.State == InvalidRowState.Retryable).Select(row => row.Id);
+        var retryable = rows.Where(row => row.State == RejectedRowState.Retryable).Select(row => row.Id);
         foreach (var ids in retryable.Chunk(OutboxDatabase.BatchSize))
         {
             queued += await database.WriteAsync(sql => sql.ForRows(ids, Queue), [], cancellation).ConfigureAwait(false);
@@ -49,19 +56,21 @@ internal sealed class InvalidRows(OutboxDatabase database)
         return queued;
     }
 
-    private static string Queue(string rows) =>
-        $"UPDATE lesson_outbox SET reason = NULL, expires_at = NULL WHERE {rows} AND {IsInvalid}";
+    /// <summary>Returns the statement that queues rows again.</summary>
+    public static string Queue(string rows) =>
+        $"UPDATE lesson_outbox SET reason = NULL, expires_at = NULL WHERE {rows} AND {IsRejected}";
 
-    private static InvalidRow Validate(DbDataReader row)
+    private static RejectedRow Validate(DbDataReader row)
     {
         // SQLite's substr returns null for an empty payload.
         var payload = row.IsDBNull(3) ? [] : row.GetFieldValue<byte[]>(3);
         var rendered = new RenderedEvent(row.GetString(1), row.GetString(2), payload);
-        var state = EventCheck.CheckOutboxRow(rendered).Fault is null ? InvalidRowState.Retryable : InvalidRowState.StillInvalid;
-        return new InvalidRow(row.GetInt64(0), rendered.SubscriptionId, rendered.EventId, state);
+        var isValid = EventCheck.CheckOutboxRow(rendered).Fault is null;
+        var state = isValid ? RejectedRowState.Retryable : RejectedRowState.StillInvalid;
+        return new RejectedRow(row.GetInt64(0), rendered.SubscriptionId, rendered.EventId, state);
     }
 
-    private async Task<IEnumerable<InvalidRow>> ValidateAsync(List<long> ids, CancellationToken cancellation)
+    private async Task<IEnumerable<RejectedRow>> ValidateAsync(List<long> ids, CancellationToken cancellation)
     {
         var list = string.Join(',', ids.Select(id => id.ToString(CultureInfo.InvariantCulture)));
         var rows = await database.ReadAsync(
@@ -72,7 +81,7 @@ internal sealed class InvalidRows(OutboxDatabase database)
     }
 
     /// <summary>Reads the kept table once, because it has no index on event ids.</summary>
-    private async Task<HashSet<long>> FindCorrectedAsync(List<InvalidRow> rows, CancellationToken cancellation)
+    private async Task<HashSet<long>> FindCorrectedAsync(List<RejectedRow> rows, CancellationToken cancellation)
     {
         if (rows.Count == 0 || await database.ReadIdsAsync(sql => sql.CountKeptTables, cancellation).ConfigureAwait(false) is [0])
         {
@@ -102,9 +111,9 @@ internal sealed class InvalidRows(OutboxDatabase database)
     }
 }
 
-internal sealed record InvalidRow(long Id, string Subscription, string EventId, InvalidRowState State);
+internal sealed record RejectedRow(long Id, string Subscription, string EventId, RejectedRowState State);
 
-internal enum InvalidRowState
+internal enum RejectedRowState
 {
     Retryable,
 

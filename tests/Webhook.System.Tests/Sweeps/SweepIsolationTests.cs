@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Testing;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Sweeps;
 using Webhook.Persistence;
@@ -62,6 +63,19 @@ public sealed class SweepIsolationTests : IAsyncLifetime
     {
         await UpdateListAsync("facts_sequence = NULL");
         await AssertContinuesAsync<SubscriptionListBackfill>(_region.CreateClient(), new OpenSweepGate());
+    }
+
+    [Fact]
+    public async Task Resolving_rejections_reaches_the_other_subscriptions()
+    {
+        foreach (var id in (string[])["broken", "well"])
+        {
+            await _node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", "{}", "corrected");
+            await _node.SendAsync(id, "corrected");
+        }
+
+        Assert.True(await _node.Services.GetRequiredService<RejectionWriter>().FlushAsync(default));
+        await AssertContinuesAsync<RejectionResolver>(_region.CreateClient());
     }
 
     [Fact]

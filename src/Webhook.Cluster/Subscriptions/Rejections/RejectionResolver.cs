@@ -56,7 +56,7 @@ public sealed partial class RejectionResolver(
         {
             foreach (var id in await FindAffectedAsync([.. chunk], cancellationToken))
             {
-                hasResolved |= await ResolveAsync(id, cancellationToken);
+                await IsolateAsync(id, async () => hasResolved |= await ResolveAsync(id, cancellationToken), cancellationToken);
             }
         }
 

@@ -25,11 +25,11 @@ public sealed record EventQueue(
         [],
         0);
 
-    /// <summary>
-    /// Sequence numbers of queued events that were never delivered or parked. Null until an event is replayed, because until then
-    /// the queue itself gives that order.
-    /// </summary>
-    private ImmutableSortedSet<long>? Pending { get; init; }
+    /// <summary>Null until an event is replayed, because until then the queue itself gives the order of live events.</summary>
+    internal ReplayIndex? Replays { get; private init; }
+
+    /// <summary>Whether any queued event was replayed.</summary>
+    internal bool HasReplayed => Replays is not null && Replays.Live.Count < Queued.Count;
 
     /// <summary>The highest position in <see cref="Parked"/>, which could otherwise be found only by a scan; 0 if none.</summary>
     private long LastParkedPosition { get; init; }
@@ -48,9 +48,9 @@ public sealed record EventQueue(
     {
         get
         {
-            if (Pending is not null)
+            if (Replays is not null)
             {
-                return Pending.IsEmpty ? null : Pending.Min;
+                return Replays.Live.IsEmpty ? null : Queued[Replays.Live.Min].Number;
             }
 
             foreach (var (_, oldest) in Queued)
@@ -78,7 +78,7 @@ public sealed record EventQueue(
     public EventQueue Enqueue(QueuedEvent held) => Positions.ContainsKey(held.EventId) ? this : this with
     {
         Queued = Queued.Add(held.Position, held),
-        Pending = held.IsReplayed ? Pending ?? PendingNumbers(Queued) : Pending?.Add(held.Number),
+        Replays = (held.IsReplayed ? Replays ?? ReplayIndex.Create(Queued) : Replays)?.Add(held),
         Positions = Positions.Add(held.EventId, held.Position),
         Bytes = Bytes + held.Payload.Length,
     };
@@ -95,7 +95,7 @@ public sealed record EventQueue(
         return Count == 1 ? None : this with
         {
             Queued = Queued.Remove(held.Position),
-            Pending = Pending?.Remove(held.Number),
+            Replays = Replays?.Remove(held),
             Parked = parked,
             LastParkedPosition = LastPositionIn(parked),
             Positions = Positions.Remove(eventId),
@@ -113,7 +113,7 @@ public sealed record EventQueue(
         }
 
         var (queued, parked, positions, deferred, bytes) = (Queued.ToBuilder(), Parked, Positions.ToBuilder(), Deferred, Bytes);
-        var pending = Pending;
+        var replays = Replays;
         for (var i = 0; i < delivered.Count; i++)
         {
             var eventId = delivered[i].Attempt.EventId;
@@ -124,7 +124,7 @@ public sealed record EventQueue(
 
             var held = queued.TryGetValue(position, out var undelivered) ? undelivered : parked[position];
             queued.Remove(position);
-            pending = pending?.Remove(held.Number);
+            replays = replays?.Remove(held);
             parked = parked.Remove(position);
             positions.Remove(eventId);
             deferred = Without(deferred, held);
@@ -135,7 +135,7 @@ public sealed record EventQueue(
             ? None
             : new EventQueue(queued.ToImmutable(), parked, positions.ToImmutable(), deferred, bytes)
             {
-                Pending = pending,
+                Replays = replays,
                 LastParkedPosition = LastPositionIn(parked),
             };
     }
@@ -265,7 +265,7 @@ public sealed record EventQueue(
             [.. queued.Values.Where(e => e.Deferral is not null).Select(e => (e.Deferral!.Until, e.Position))],
             all.Sum(e => (long)e.Payload.Length))
         {
-            Pending = queued.Values.Any(e => e.IsReplayed) ? PendingNumbers(queued) : null,
+            Replays = queued.Values.Any(e => e.IsReplayed) ? ReplayIndex.Create(queued) : null,
             LastParkedPosition = parked.Keys.LastOrDefault(),
         };
     }
@@ -273,7 +273,7 @@ public sealed record EventQueue(
     private EventQueue Park(QueuedEvent held, QueuedEvent parked) => this with
     {
         Queued = Queued.Remove(held.Position),
-        Pending = Pending?.Remove(held.Number),
+        Replays = Replays?.Remove(held),
         Parked = Parked.Add(held.Position, parked),
         LastParkedPosition = Math.Max(LastParkedPosition, held.Position),
         Deferred = Without(Deferred, held),
@@ -284,9 +284,6 @@ public sealed record EventQueue(
         LastParkedPosition == 0 || remaining.ContainsKey(LastParkedPosition)
             ? LastParkedPosition
             : remaining.Keys.LastOrDefault();
-
-    private static ImmutableSortedSet<long> PendingNumbers(ImmutableSortedDictionary<long, QueuedEvent> queued) =>
-        [.. queued.Values.Where(e => !e.IsReplayed).Select(e => e.Number)];
 
     private static ImmutableSortedSet<(DateTimeOffset Until, long Position)> Without(
         ImmutableSortedSet<(DateTimeOffset Until, long Position)> deferred,

@@ -41,6 +41,12 @@ public sealed record InFlightAttempts
     /// <summary>Delays all attempts after the previous incarnation failed to record an outcome; otherwise null.</summary>
     public Backoff? WriteFailureBackoff { get; init; }
 
+    /// <summary>How many attempts have overtaken the oldest replayed event since such an event was last attempted.</summary>
+    public int Overtakes { get; init; }
+
+    /// <summary>The position of the event that last failed or was refused, so that its retry need not wait its turn.</summary>
+    public long? LastFailedPosition { get; init; }
+
     public Throttle Throttle { get; private init; } = Throttle.None;
 
     /// <summary>Whether the actor is stopping and must not start new attempts.</summary>
@@ -67,6 +73,9 @@ public sealed record InFlightAttempts
     public bool IsAwaitingProbe(long position) =>
         FailureAwaitingProbe is { } failure
         && (failure.Attempt.Position == position || failure.ConcurrentFailures.Any(other => other.Attempt.Position == position));
+
+    public bool IsUnrecorded(long position) =>
+        InsertionIndex(position) is > 0 and var at && Unrecorded[at - 1].Position == position;
 
     public InFlightAttempts End(Attempt attempt) =>
         IndexOf(attempt.Position) is >= 0 and var at ? this with { Attempts = Attempts.RemoveAt(at) } : this;

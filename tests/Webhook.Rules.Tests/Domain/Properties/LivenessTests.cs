@@ -44,6 +44,35 @@ public abstract class LivenessTests(bool hasQuickRetries)
         from maxInFlight in Concurrency
         select ($"{replayed} replayed, {maxInFlight} in flight", RunReplay(replayed, maxInFlight)));
 
+    [Fact]
+    public void Sending_ends_and_the_newest_event_is_tried_for_every_mix_of_live_and_replayed_events() => AssertNoViolation(
+        372,
+        from areReplayed in Sequences([0, 1], 5)
+        from end in new[] { End.Broken, End.Refused, End.Timeout }
+        from maxInFlight in Concurrency
+        select ($"{string.Join(' ', areReplayed)}, {end}, {maxInFlight} in flight", RunMix(areReplayed, end, maxInFlight)));
+
+    private string? RunMix(int[] areReplayed, End end, int maxInFlight)
+    {
+        var subscription = TestSubscription.Active(maxInFlight, _policy);
+        var events = areReplayed.Select((isReplayed, i) => (Id: $"e{i}", IsReplayed: isReplayed == 1, Learner: i % 2)).ToList();
+        subscription.Endpoint = _ => End.Ok;
+        events.FindAll(e => e.IsReplayed).ForEach(e => subscription.Accept(e.Id, Timeline.Payload(e.Learner, e.Id)));
+        subscription.Pause();
+        foreach (var (id, isReplayed, learner) in events)
+        {
+            _ = isReplayed ? subscription.ReplayDelivered(id) : subscription.Accept(id, Timeline.Payload(learner, id));
+        }
+
+        var since = subscription.Elapsed;
+        subscription.Endpoint = _ => end;
+        subscription.Resume();
+        subscription.Minutes(240);
+        return Liveness.CheckSilence(subscription)
+            ?? Liveness.CheckNewestEvent(subscription)
+            ?? Liveness.CheckDeadline(subscription, since, requestTime: TimeSpan.Zero);
+    }
+
     private IEnumerable<(string, string?)> RunQueues(int maxLength) =>
         from responses in Sequences(Responses, maxLength)
         from gap in Gaps

@@ -21,6 +21,9 @@ internal sealed class RandomLife
     /// <summary>The step that reactivates a cancelled subscription, and keeps its history.</summary>
     public static readonly Step Reactivation = new(99, 1);
 
+    /// <summary>The kinds of the steps that replay a delivered event, send an event, and end a POST.</summary>
+    public static readonly int[] ReplayTraffic = [92, 0, 22];
+
     private static readonly End[] Ends =
     [
         End.Ok, End.Ok, End.Ok, End.Refused, End.Refused, End.Broken, End.Broken, End.Timeout, End.Busy(BusyFor, Busy),
@@ -37,6 +40,7 @@ internal sealed class RandomLife
     private readonly Rules _rules;
     private readonly RandomTypes? _types;
     private int _accepted;
+    private bool _hasLearners;
 
     public RandomLife(int width, int retries, bool jumps, bool waits, bool hasLateRetries = false, bool hasTypes = false)
     {
@@ -57,6 +61,18 @@ internal sealed class RandomLife
     }
 
     public TestSubscription Subscription { get; }
+
+    /// <summary>Starts with four replayed events, which random steps rarely reach. Events then have learners.</summary>
+    public void BeginReplay()
+    {
+        _hasLearners = true;
+        Subscription.Endpoint = Answer(End.Ok);
+        var eventIds = Enumerable.Range(0, 4).Select(_ => $"e{++_accepted}").ToList();
+        eventIds.ForEach(Accept);
+        Subscription.Seconds(1);
+        Subscription.Endpoint = _ => null;
+        eventIds.ForEach(eventId => Subscription.ReplayDelivered(eventId));
+    }
 
     /// <summary>Starts with a suspension, which random steps rarely reach.</summary>
     public void Suspend()
@@ -149,7 +165,7 @@ internal sealed class RandomLife
                 _types.Send(number % 5 == 0 ? number % (_accepted + 1) : ++_accepted);
                 break;
             case < 22:
-                Subscription.Accept($"e{(number % 5 == 0 ? number % (_accepted + 1) : ++_accepted)}");
+                Accept($"e{(number % 5 == 0 ? number % (_accepted + 1) : ++_accepted)}");
                 break;
             case < 46 when Subscription.Open.Any():
                 Finish(Pick(Subscription.Open, number), number % 23 == 0 ? null : Ends[number % Ends.Length]);
@@ -201,6 +217,9 @@ internal sealed class RandomLife
                 break;
         }
     }
+
+    private void Accept(string eventId) =>
+        Subscription.Accept(eventId, _hasLearners ? Timeline.Payload(eventId[^1] % 3, eventId) : null);
 
     private void Steer(int kind, int number)
     {

@@ -12,7 +12,6 @@ internal sealed partial class Rules(TestSubscription subscription)
     /// <summary>The longest <c>Retry-After</c> that the test endpoint sends.</summary>
     private static readonly TimeSpan LongestWait = RandomLife.BusyFor;
 
-    private readonly HashSet<long> _startedPlaces = [];
     private long _completeUntil;
     private (int Records, string Text) _replayed = (-1, "");
     private ((long RetryEpoch, int RandomLife) Wait, TimeSpan At)? _waiting;
@@ -65,15 +64,7 @@ internal sealed partial class Rules(TestSubscription subscription)
             Assert.True(ClockJumped || subscription.Now >= retry.Wait.Until, "A retry starts early.");
         }
 
-        if (!WasWide && _startedPlaces.Add(post.Attempt.Position) && !post.Attempt.IsProbe)
-        {
-            // A deferred event was POSTed before, possibly at another position if it was dropped and replayed during that
-            // attempt.
-            Assert.True(
-                state.Held.Queued.Values.TakeWhile(e => e.Position < post.Attempt.Position)
-                    .All(e => _startedPlaces.Contains(e.Position) || e.Deferral is not null),
-                "A first POST overtakes an older event's.");
-        }
+        CheckOrder(post);
     }
 
     /// <summary>Runs after each step.</summary>

@@ -38,6 +38,13 @@ public class SubscriptionPropertyTests
     public void All_rules_hold_with_event_types() => Sample(Gen.Int[1, 4], jumps: false, times: 500, hasTypes: true);
 
     [Fact]
+    public void All_rules_hold_during_a_replay_in_a_small_sample() => SampleReplays(times: 30);
+
+    [Fact]
+    [SystemTest]
+    public void All_rules_hold_during_a_replay() => SampleReplays(times: 500);
+
+    [Fact]
     public void All_rules_hold_around_a_reactivation_after_the_retention_period()
     {
         var late = Enumerable.Range(0, 30).Count(seed =>
@@ -91,6 +98,24 @@ public class SubscriptionPropertyTests
 
     private static IEnumerable<Step> RandomSteps(Random random, int fewerThan) =>
         Enumerable.Range(0, random.Next(fewerThan)).Select(_ => new Step(random.Next(100), random.Next(10_000)));
+
+    /// <summary>Every third subscription's endpoint then never recovers.</summary>
+    private static void SampleReplays(int times) => Assert.All(Enumerable.Range(0, times), seed =>
+    {
+        var random = Generators.CreateRandom(seed);
+        var life = new RandomLife(seed % 2 == 0 ? 1 : random.Next(2, 5), random.Next(4), jumps: false, waits: seed % 5 < 2);
+        life.BeginReplay();
+        life.Through(RandomSteps(random, 80).Select(step =>
+            random.Next(3) == 0 ? step : step with { Kind = random.GetItems(RandomLife.ReplayTraffic, 1)[0] }));
+        if (seed % 3 == 0)
+        {
+            life.WithoutRecovery(random.GetItems([End.Refused, End.Broken, End.Timeout, End.Busy(null)], 2));
+        }
+        else
+        {
+            life.ToItsEnd();
+        }
+    });
 
     private static void Sample(Gen<int> width, bool jumps, int times, bool hasLateRetries = false, bool hasTypes = false) =>
         Gen.Select(width, Gen.Int[0, 3], Gen.Bool, Steps).Seeded().Sample(

@@ -50,7 +50,7 @@ internal static class BenchCommand
         var transports = Option("--transport", "names", "steady: Remoting, Http or HttpSingle", BenchSettings.DefaultTransports);
         var seconds = Option("--seconds", "seconds", "steady, restart: duration of each load", BenchSettings.DefaultSeconds)
             .Within(1);
-        var minutes = Option<int?>("--minutes", "count", "many, its variants, distant: one load of this length").Within(1, 120);
+        var minutes = Option<int?>("--minutes", "count", "many, its variants, distant: one load, from a restart").Within(1, 120);
         var heap = Option<int?>("--heap", "MiB", "The nodes' heap limit; 1536 in a 2 GiB container").Within(256);
         var faults = Option<string[]>("--fault", "names", "failover: the faults to measure; all by default");
         faults.AcceptOnlyFromAmong([.. Failover.FaultNames]);

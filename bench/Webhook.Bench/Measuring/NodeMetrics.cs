@@ -8,6 +8,10 @@ internal sealed class NodeMetrics(string text)
 {
     public double Overloaded => Sum("webhook_events_rejected_total", "overloaded");
 
+    public double FailedAttempts => Sum("webhook_attempts_total", "failed");
+
+    public double JitSeconds => Sum("dotnet_jit_compilation_time_seconds_total");
+
     public double WindowsUsed => Sum("webhook_memory_deduplication_used");
 
     public static async Task<NodeMetrics> ReadAsync(NodeProcess node, CancellationToken cancellation) =>

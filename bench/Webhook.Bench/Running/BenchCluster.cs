@@ -238,6 +238,13 @@ internal sealed class BenchCluster : IAsyncDisposable
         return (begin, Stopwatch.GetElapsedTime(begin).TotalSeconds);
     }
 
+    /// <summary>Replaces the sender's process, so that it need not find out that the nodes have restarted.</summary>
+    public void RestartSender()
+    {
+        _sender!.Dispose();
+        StartSender();
+    }
+
     /// <summary>Adds or gracefully stops nodes, one at a time. The nodes must discover each other through the database.</summary>
     public async Task ResizeAsync(int nodes, CancellationToken cancellation)
     {
@@ -318,6 +325,11 @@ internal sealed class BenchCluster : IAsyncDisposable
             await node.StartAsync(cancellation: cancellation);
         }
 
+        StartSender();
+    }
+
+    private void StartSender()
+    {
         string[] senderArguments =
         [
             "--times", ReceiptsPath, "--url", _nodes[0].Setup.Url.AbsoluteUri, .. _production?.SenderArguments ?? [],

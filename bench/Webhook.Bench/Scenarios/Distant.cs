@@ -13,7 +13,6 @@ internal sealed class Distant(bool isHostShared) : ThroughputScenario
     private const long Events = 60_000;
     private const int InFlight = 4_000;
     private const int WarmUpLoads = 6;
-    private const int HandshakesPerSecond = 200;
 
     public override string Name => isHostShared ? "distant-shared" : "distant";
 
@@ -25,15 +24,8 @@ internal sealed class Distant(bool isHostShared) : ThroughputScenario
 
     public override long CountHosts(BenchSettings settings) => isHostShared ? 0 : settings.Subscriptions ?? Customers;
 
-    public override async Task SubscribeAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
-    {
-        var customers = settings.Subscriptions ?? Customers;
-        await cluster.SubscribeToAsync(0, customers, number => UrlOf(cluster, number), 1, cancellation);
-
-        // Both ends of each handshake share this machine, so opening all connections at once would make many time out.
-        var first = new SendOrder(cluster.TakeEvents(customers), customers, customers, InFlight, HandshakesPerSecond);
-        await Load.RunAsync(cluster, first, cancellation);
-    }
+    public override Task SubscribeAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
+        cluster.SubscribeToAsync(0, settings.Subscriptions ?? Customers, number => UrlOf(cluster, number), 1, cancellation);
 
     public override SendOrder NextLoad(BenchCluster cluster, BenchSettings settings)
     {

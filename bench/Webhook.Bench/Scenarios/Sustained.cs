@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Spectre.Console;
 using Webhook.Bench.Commands;
 using Webhook.Bench.Measuring;
@@ -16,15 +17,17 @@ internal abstract class ThroughputScenario : Scenario
 }
 
 /// <summary>
-/// Repeats a scenario's load without a pause, and reports each minute. A load starts once the previous one has arrived, so no
-/// backlog builds up.
+/// Restarts the nodes, repeats a scenario's load without a pause, and reports each minute since the start of their processes. A
+/// load starts once the previous load has arrived, so no backlog builds up.
 /// </summary>
 /// <param name="scenario">Provides the subscriptions and the load.</param>
 /// <param name="minuteLength">Shorter in tests.</param>
 internal sealed class Sustained(ThroughputScenario scenario, TimeSpan minuteLength) : Scenario
 {
+    private const string Deliveries = "deliveries";
     private const string Rate = "deliveries/s";
     private const string Cpu = "node CPU µs/event";
+    private const int EarlyMinutes = 2;
     private const int LateMinutes = 4;
 
     public override string Name => scenario.Name;
@@ -42,19 +45,36 @@ internal sealed class Sustained(ThroughputScenario scenario, TimeSpan minuteLeng
 
     public override async Task<Figures> RunAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
-        var measuring = MeasureAsync(cluster, settings.Minutes!.Value, cancellation);
-        while (!measuring.IsCompleted)
+        // Creating the subscriptions has warmed the nodes up.
+        var (begin, readySeconds) = await cluster.RestartNodesAsync([], cancellation);
+        var measuring = MeasureAsync(cluster, begin, settings.Minutes!.Value, cancellation);
+
+        // A plain request keeps the time that a sender takes to start and connect out of the first delivery.
+        var first = new SendOrder(cluster.TakeEvents(1), 1, 1, 1) { Transport = Transport.HttpSingle };
+        await Load.RunAsync(cluster, first, cancellation);
+        cluster.RestartSender();
+        do
         {
             await Load.RunAsync(cluster, scenario.NextLoad(cluster, settings), cancellation);
         }
+        while (!measuring.IsCompleted);
 
         var minutes = await measuring;
-        var figures = new Figures();
+        var figures = new Figures
+        {
+            ["ready after, s"] = readySeconds,
+            ["first delivery after, s"] = Stopwatch.GetElapsedTime(begin, cluster.Arrivals.At(first.First)).TotalSeconds,
+        };
         foreach (var (index, minute) in minutes.Index())
         {
-            figures[$"minute {index + 1}: {Rate}"] = minute[Rate];
+            foreach (var (name, value) in minute.Values)
+            {
+                figures[$"minute {index + 1}: {name}"] = value;
+            }
         }
 
+        var early = minutes.Take(EarlyMinutes).ToList();
+        figures[$"minutes 1 to {early.Count}: {Deliveries}"] = early.Sum(minute => minute[Deliveries]);
         var late = minutes.TakeLast(LateMinutes).ToList();
         var period = $"minutes {minutes.Count - late.Count + 1} to {minutes.Count}";
         figures[$"{period}: {Rate}"] = late.Average(minute => minute[Rate]);
@@ -66,21 +86,26 @@ internal sealed class Sustained(ThroughputScenario scenario, TimeSpan minuteLeng
         return figures;
     }
 
-    private async Task<List<Figures>> MeasureAsync(BenchCluster cluster, int count, CancellationToken cancellation)
+    private async Task<List<Figures>> MeasureAsync(BenchCluster cluster, long begin, int count, CancellationToken cancellation)
     {
         var minutes = new List<Figures>();
-        var before = await Totals.ReadAsync(cluster, cancellation);
-        using var timer = new PeriodicTimer(minuteLength);
-        while (minutes.Count < count && await timer.WaitForNextTickAsync(cancellation))
+        // The counters of a new process start at zero.
+        var before = new Totals(begin, cluster.Arrivals.Distinct, CpuSeconds: 0, Nodes: []);
+        while (minutes.Count < count)
         {
+            var remaining = ((minutes.Count + 1) * minuteLength) - Stopwatch.GetElapsedTime(begin);
+            await Task.Delay(remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero, cancellation);
             var after = await Totals.ReadAsync(cluster, cancellation);
             var delivered = after.Delivered - before.Delivered;
             minutes.Add(new Figures
             {
-                [Rate] = delivered / minuteLength.TotalSeconds,
+                [Deliveries] = delivered,
+                [Rate] = delivered / Stopwatch.GetElapsedTime(before.At, after.At).TotalSeconds,
                 [Cpu] = (after.CpuSeconds - before.CpuSeconds) * 1e6 / Math.Max(1, delivered),
-                ["Overloaded"] = after.Overloaded - before.Overloaded,
-                ["windows, % of budget"] = after.WindowsUsed * 100,
+                ["JIT ms"] = after.IncreaseSince(before, node => node.JitSeconds) * 1_000,
+                ["Overloaded"] = after.IncreaseSince(before, node => node.Overloaded),
+                ["failed attempts"] = after.IncreaseSince(before, node => node.FailedAttempts),
+                ["windows, % of budget"] = after.Nodes.Max(node => node.WindowsUsed) * 100,
             });
             AnsiConsole.MarkupLineInterpolated($"minute {minutes.Count}: {FiguresTable.Line(minutes[^1])}");
             before = after;
@@ -89,14 +114,18 @@ internal sealed class Sustained(ThroughputScenario scenario, TimeSpan minuteLeng
         return minutes;
     }
 
-    private sealed record Totals(long Delivered, double CpuSeconds, double Overloaded, double WindowsUsed)
+    private sealed record Totals(long At, long Delivered, double CpuSeconds, NodeMetrics[] Nodes)
     {
         public static async Task<Totals> ReadAsync(BenchCluster cluster, CancellationToken cancellation)
         {
+            var at = Stopwatch.GetTimestamp();
             var delivered = cluster.Arrivals.Distinct;
             var cpuSeconds = CostMeter.NodeCpuSeconds(cluster);
             var nodes = await Task.WhenAll(cluster.Nodes.Select(node => NodeMetrics.ReadAsync(node, cancellation)));
-            return new Totals(delivered, cpuSeconds, nodes.Sum(node => node.Overloaded), nodes.Max(node => node.WindowsUsed));
+            return new Totals(at, delivered, cpuSeconds, nodes);
         }
+
+        public double IncreaseSince(Totals before, Func<NodeMetrics, double> counter) =>
+            Nodes.Sum(counter) - before.Nodes.Sum(counter);
     }
 }

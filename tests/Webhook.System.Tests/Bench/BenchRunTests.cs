@@ -48,7 +48,7 @@ public sealed class BenchRunTests
     }
 
     [Fact]
-    public async Task A_sustained_run_reports_each_minute_and_the_mean_of_the_last_four()
+    public async Task A_sustained_run_reports_the_first_delivery_each_minute_and_the_mean_of_the_last_four()
     {
         using var folder = new TempFolder();
         var output = Path.Combine(folder.Path, "figures.json");
@@ -61,9 +61,14 @@ public sealed class BenchRunTests
 
         using var result = JsonDocument.Parse(await File.ReadAllTextAsync(output));
         Assert.Equal(Enumerable.Range(2, 4).Average(minute => Rate($"minute {minute}")), Rate("minutes 2 to 5"));
+        Assert.Equal(Figure("minute 1: deliveries") + Figure("minute 2: deliveries"), Figure("minutes 1 to 2: deliveries"));
+        Assert.True(Figure("first delivery after, s") > Figure("ready after, s"));
+        Assert.All(["node CPU µs/event", "JIT ms"], name => Assert.True(Figure($"minute 1: {name}") > 0, name));
+        Assert.Equal((0, 0), (Figure("minute 1: Overloaded"), Figure("minute 1: failed attempts")));
 
-        double Rate(string period) =>
-            result.RootElement.GetProperty("Rounds")[0].GetProperty($"{period}: deliveries/s").GetDouble();
+        double Rate(string period) => Figure($"{period}: deliveries/s");
+
+        double Figure(string name) => result.RootElement.GetProperty("Rounds")[0].GetProperty(name).GetDouble();
     }
 
     [Fact]

@@ -6,6 +6,10 @@ namespace Webhook.Delivery;
 /// room for other hosts. Slow endpoints never block others: a POST with no response after half a second releases its permit and
 /// keeps running. Subscriptions whose last attempt timed out share a quarter of the permits.
 /// </summary>
+/// <remarks>
+/// While the processors are behind, a POST that has its permit waits before it starts, so that its timeout measures the endpoint
+/// and not the node. Such POSTs start in turn, not by due time, or old backlogs would keep a busy node to themselves.
+/// </remarks>
 internal sealed class DeliveryLimiter : IDisposable
 {
     /// <summary>
@@ -26,6 +30,15 @@ internal sealed class DeliveryLimiter : IDisposable
     /// <summary>Caps the memory-based limit, since each POST also needs a file handle and a local port.</summary>
     private const long MaxDefaultLimit = 10_000;
 
+    /// <summary>The processors are behind once this many work items are waiting for each of them.</summary>
+    private const int MaxBacklogPerProcessor = 64;
+
+    /// <summary>
+    /// This many POSTs for each processor start whenever the backlog has had its turn, so that a node that is always behind still
+    /// delivers. A minimum number in flight would not do, since hanging endpoints could use it up.
+    /// </summary>
+    private const int MinStartsPerProcessor = 4;
+
     private static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan SlowCheckInterval = TimeSpan.FromMilliseconds(100);
 
@@ -38,37 +51,61 @@ internal sealed class DeliveryLimiter : IDisposable
     private readonly SortedSet<DeliveryPermit> _heads = [];
     private readonly SortedSet<DeliveryPermit> _headsAfterTimeout = [];
 
-    /// <summary>The permits currently held, oldest first.</summary>
+    /// <summary>The permits whose POSTs are waiting for a processor, oldest first.</summary>
+    private readonly LinkedList<DeliveryPermit> _ready = new();
+
+    /// <summary>The permits that running POSTs hold, oldest first.</summary>
     private readonly LinkedList<DeliveryPermit> _held = new();
     private readonly int _perNode;
     private readonly int _maxInFlight;
     private readonly int? _perHost;
     private readonly TimeProvider _clock;
+    private readonly IProcessorLoad _load;
     private readonly ITimer _timer;
     private bool _isTimerOn;
+    private bool _isAwaitingBacklog;
     private long _order;
+
+    /// <summary>The number of POSTs without a permit.</summary>
+    private int _waiting;
+
+    /// <summary>The number of ready and running POSTs, including slow POSTs.</summary>
+    private int _open;
     private int _inFlightAfterTimeout;
 
     /// <summary>Creates the limiter of a node.</summary>
     /// <param name="perNode">The number of permits; null to derive it from available memory.</param>
     /// <param name="perHost">The maximum permits per host; null for a dynamic share.</param>
     /// <param name="clock">Used to detect slow POSTs.</param>
-    public DeliveryLimiter(int? perNode, int? perHost, TimeProvider clock)
+    /// <param name="load">Decides when a POST that has its permit starts.</param>
+    public DeliveryLimiter(int? perNode, int? perHost, TimeProvider clock, IProcessorLoad load)
     {
         _maxInFlight = MaxInFlight(perNode);
         _perNode = perNode ?? _maxInFlight;
         _perHost = perHost;
         _clock = clock;
+        _load = load;
         _timer = clock.CreateTimer(
             static limiter => ((DeliveryLimiter)limiter!).ReleaseSlowPermits(), this,
             Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>The number of running POSTs, including slow POSTs that have released their permits.</summary>
-    public int InFlight { get; private set; }
+    public int InFlight
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _open - _ready.Count;
+            }
+        }
+    }
 
-    /// <summary>The number of POSTs waiting for a permit.</summary>
-    public int Waiting { get; private set; }
+    /// <summary>The number of POSTs waiting for a permit or a processor.</summary>
+    public int Waiting => _waiting + _ready.Count;
+
+    private int FreePermits => _perNode - _ready.Count - _held.Count;
 
     /// <summary>The maximum number of POSTs in flight on a node, including slow POSTs.</summary>
     /// <param name="perNode">The number of permits; null to derive it from available memory.</param>
@@ -79,7 +116,7 @@ internal sealed class DeliveryLimiter : IDisposable
     public static int ScaleToHeap(long heapBytes, long bytesEach) =>
         (int)Math.Clamp(heapBytes / bytesEach, MinDefaultLimit, MaxDefaultLimit);
 
-    /// <summary>Requests a permit, which is granted immediately if one is free.</summary>
+    /// <summary>Requests a permit, which is granted immediately if one is free and the processors are not behind.</summary>
     /// <param name="host">The host of the callback URL.</param>
     /// <param name="due">When the POST became due.</param>
     /// <param name="isAfterTimeout">Whether the subscription's last attempt timed out.</param>
@@ -91,14 +128,20 @@ internal sealed class DeliveryLimiter : IDisposable
         lock (_lock)
         {
             permit = new DeliveryPermit(QueueOf(host), isAfterTimeout, due, _order++, granted);
-            if (Waiting == 0 && HasRoom(permit))
+            if (Waiting == 0 && HasRoom(permit) && SpareCapacity() > 0)
             {
                 Take(permit);
+                Start(permit);
+            }
+            else if (_waiting == 0 && HasRoom(permit))
+            {
+                Take(permit);
+                grants = Grant();
             }
             else
             {
                 (isAfterTimeout ? permit.Host.WaitingAfterTimeout : permit.Host.Waiting).Add(permit);
-                Waiting++;
+                _waiting++;
                 UpdateHeads(permit.Host);
                 grants = Grant();
                 StartTimer();
@@ -120,18 +163,28 @@ internal sealed class DeliveryLimiter : IDisposable
     /// <summary>Withdraws a permit request. Returns false if the permit was already granted.</summary>
     public bool Withdraw(DeliveryPermit permit)
     {
+        List<DeliveryPermit> grants;
         lock (_lock)
         {
-            if (permit.State != PermitState.Waiting)
+            if (permit.State == PermitState.Waiting)
+            {
+                permit.Cancel();
+                _waiting--;
+                UpdateHeads(permit.Host);
+                return true;
+            }
+
+            if (permit.State != PermitState.Ready)
             {
                 return false;
             }
 
-            permit.Cancel();
-            Waiting--;
-            UpdateHeads(permit.Host);
-            return true;
+            Finish(permit);
+            grants = Grant();
         }
+
+        NotifyGranted(grants);
+        return true;
     }
 
     /// <summary>Marks the POST as finished. If it still holds its permit, the next waiter gets it.</summary>
@@ -145,21 +198,7 @@ internal sealed class DeliveryLimiter : IDisposable
                 return;
             }
 
-            if (permit.State == PermitState.Held)
-            {
-                Release(permit);
-            }
-
-            permit.State = PermitState.Finished;
-            InFlight--;
-            permit.Host.InFlight--;
-            if (permit.IsAfterTimeout)
-            {
-                _inFlightAfterTimeout--;
-                permit.Host.InFlightAfterTimeout--;
-            }
-
-            UpdateHeads(permit.Host);
+            Finish(permit);
             if (Waiting == 0)
             {
                 return;
@@ -180,7 +219,7 @@ internal sealed class DeliveryLimiter : IDisposable
         lock (_lock)
         {
             _isTimerOn = false;
-            if (Waiting == 0)
+            if (_waiting == 0)
             {
                 return;
             }
@@ -203,26 +242,48 @@ internal sealed class DeliveryLimiter : IDisposable
 
     private void StartTimer()
     {
-        if (!_isTimerOn && Waiting > 0)
+        if (!_isTimerOn && _waiting > 0)
         {
             _isTimerOn = true;
             _timer.Change(SlowCheckInterval, Timeout.InfiniteTimeSpan);
         }
     }
 
-    private List<DeliveryPermit> Grant()
+    private void OnBacklogServed()
     {
-        List<DeliveryPermit> grants = [];
+        List<DeliveryPermit> grants;
+        lock (_lock)
+        {
+            _isAwaitingBacklog = false;
+            grants = Grant(minStarts: MinStartsPerProcessor * _load.Processors);
+        }
+
+        NotifyGranted(grants);
+    }
+
+    /// <summary>Assigns the free permits, and returns those whose POSTs start now.</summary>
+    private List<DeliveryPermit> Grant(int minStarts = 0)
+    {
         while (HasRoom() && Next() is { } next)
         {
             Take(next);
-            Waiting--;
+            _waiting--;
             UpdateHeads(next.Host);
-            grants.Add(next);
+        }
+
+        List<DeliveryPermit> grants = [];
+        var starts = _ready.Count == 0 ? 0 : Math.Max(minStarts, SpareCapacity());
+        while (grants.Count < starts && _ready.First is { Value: var permit })
+        {
+            Start(permit);
+            grants.Add(permit);
         }
 
         return grants;
     }
+
+    /// <summary>How many more POSTs the processors can take; zero or less if they are behind.</summary>
+    private long SpareCapacity() => (MaxBacklogPerProcessor * _load.Processors) - _load.Backlog;
 
     private DeliveryPermit? Next()
     {
@@ -262,7 +323,7 @@ internal sealed class DeliveryLimiter : IDisposable
         && (!permit.IsAfterTimeout
             || (_inFlightAfterTimeout < ShareAfterTimeout(_perNode) && HasRoomAfterTimeout(permit.Host)));
 
-    private bool HasRoom() => _held.Count < _perNode && InFlight < _maxInFlight;
+    private bool HasRoom() => FreePermits > 0 && _open < _maxInFlight;
 
     private bool HasRoom(HostQueue host) =>
         _perHost is not { } limit || (host.Held < limit && host.InFlight < limit * OpenPerHostPermit);
@@ -271,17 +332,16 @@ internal sealed class DeliveryLimiter : IDisposable
         _perHost is not { } limit || host.InFlightAfterTimeout < ShareAfterTimeout(limit);
 
     private bool LeavesRoom(HostQueue host) =>
-        _perHost is not null || (host.Held <= _perNode - _held.Count && host.InFlight <= _maxInFlight - InFlight);
+        _perHost is not null || (host.Held <= FreePermits && host.InFlight <= _maxInFlight - _open);
 
     private static int ShareAfterTimeout(int permits) => Math.Max(1, permits / 4);
 
     private void Take(DeliveryPermit permit)
     {
-        permit.State = PermitState.Held;
-        permit.HeldSince = _clock.GetTimestamp();
-        _held.AddLast(permit.Node);
+        permit.State = PermitState.Ready;
+        _ready.AddLast(permit.Node);
         permit.Host.Held++;
-        InFlight++;
+        _open++;
         permit.Host.InFlight++;
         if (permit.IsAfterTimeout)
         {
@@ -290,9 +350,36 @@ internal sealed class DeliveryLimiter : IDisposable
         }
     }
 
+    private void Start(DeliveryPermit permit)
+    {
+        permit.State = PermitState.Held;
+        permit.HeldSince = _clock.GetTimestamp();
+        _ready.Remove(permit.Node);
+        _held.AddLast(permit.Node);
+    }
+
+    private void Finish(DeliveryPermit permit)
+    {
+        if (permit.State != PermitState.Released)
+        {
+            Release(permit);
+        }
+
+        permit.State = PermitState.Finished;
+        _open--;
+        permit.Host.InFlight--;
+        if (permit.IsAfterTimeout)
+        {
+            _inFlightAfterTimeout--;
+            permit.Host.InFlightAfterTimeout--;
+        }
+
+        UpdateHeads(permit.Host);
+    }
+
     private void Release(DeliveryPermit permit)
     {
-        _held.Remove(permit.Node);
+        permit.Node.List!.Remove(permit.Node);
         permit.Host.Held--;
     }
 
@@ -313,149 +400,17 @@ internal sealed class DeliveryLimiter : IDisposable
         }
     }
 
-    private static void NotifyGranted(List<DeliveryPermit> grants)
+    private void NotifyGranted(List<DeliveryPermit> grants)
     {
         foreach (var permit in grants)
         {
             permit.Granted!(permit);
         }
-    }
-}
 
-/// <summary>
-/// A POST's permit, from request to release. Ordered by due time, then by arrival. Guarded by the limiter's lock.
-/// </summary>
-internal sealed class DeliveryPermit : IComparable<DeliveryPermit>
-{
-    private readonly DateTimeOffset _due;
-    private readonly long _order;
-
-    internal DeliveryPermit(HostQueue host, bool isAfterTimeout, DateTimeOffset due, long order, Action<DeliveryPermit> granted)
-    {
-        Host = host;
-        IsAfterTimeout = isAfterTimeout;
-        _due = due;
-        _order = order;
-        Granted = granted;
-        Node = new(this);
-    }
-
-    internal HostQueue Host { get; }
-
-    internal bool IsAfterTimeout { get; }
-
-    internal LinkedListNode<DeliveryPermit> Node { get; }
-
-    internal long HeldSince { get; set; }
-
-    internal PermitState State { get; set; }
-
-    /// <summary>
-    /// The callback for the grant. Cleared on withdrawal, or it would keep the payload in memory until the queue drains.
-    /// </summary>
-    internal Action<DeliveryPermit>? Granted { get; private set; }
-
-    internal void Cancel()
-    {
-        State = PermitState.Finished;
-        Granted = null;
-    }
-
-    public int CompareTo(DeliveryPermit? other)
-    {
-        if (other is null)
+        // This comes last, so that the backlog includes the POSTs that have just started.
+        if (_ready.Count > 0 && !Interlocked.Exchange(ref _isAwaitingBacklog, true))
         {
-            return 1;
+            _load.RunAfterBacklog(OnBacklogServed);
         }
-
-        var byDue = _due.CompareTo(other._due);
-        return byDue != 0 ? byDue : _order.CompareTo(other._order);
-    }
-}
-
-internal enum PermitState
-{
-    /// <summary>Waiting for a permit.</summary>
-    Waiting,
-
-    /// <summary>In flight and holding a permit.</summary>
-    Held,
-
-    /// <summary>Still in flight, but so slow that its permit was released.</summary>
-    Released,
-
-    /// <summary>Finished or withdrawn.</summary>
-    Finished,
-}
-
-/// <summary>Tracks one host's in-flight and waiting POSTs.</summary>
-/// <param name="name">The host name.</param>
-internal sealed class HostQueue(string name)
-{
-    public string Name => name;
-
-    /// <summary>The number of permits held.</summary>
-    public int Held { get; set; }
-
-    public int InFlight { get; set; }
-
-    /// <summary>The number of in-flight POSTs from subscriptions whose last attempt timed out.</summary>
-    public int InFlightAfterTimeout { get; set; }
-
-    public WaitingPermits Waiting { get; } = new();
-
-    public WaitingPermits WaitingAfterTimeout { get; } = new();
-
-    /// <summary>Whether the host has no in-flight or waiting POSTs, so that its entry can be removed.</summary>
-    public bool IsUnused => InFlight == 0 && Waiting.Peek() is null && WaitingAfterTimeout.Peek() is null;
-}
-
-/// <summary>A priority queue of permit requests. Withdrawn requests are removed lazily when they reach the front.</summary>
-internal sealed class WaitingPermits
-{
-    private PriorityQueue<DeliveryPermit, DeliveryPermit>? _queue;
-    private DeliveryPermit? _listed;
-
-    public void Add(DeliveryPermit permit) => (_queue ??= new()).Enqueue(permit, permit);
-
-    /// <summary>The first request that is still waiting, or null.</summary>
-    public DeliveryPermit? Peek()
-    {
-        while (_queue is not null && _queue.TryPeek(out var first, out _))
-        {
-            if (first.State == PermitState.Waiting)
-            {
-                return first;
-            }
-
-            _queue.Dequeue();
-        }
-
-        return null;
-    }
-
-    /// <summary>
-    /// Updates this queue's entry in <paramref name="heads"/>, the set that has the first waiting request of each host with spare
-    /// capacity.
-    /// </summary>
-    public void UpdateHead(SortedSet<DeliveryPermit> heads, bool hasRoom)
-    {
-        var head = hasRoom ? Peek() : null;
-        if (ReferenceEquals(_listed, head))
-        {
-            return;
-        }
-
-        if (_listed is not null)
-        {
-            heads.Remove(_listed);
-        }
-
-        if (head is not null)
-        {
-            heads.Add(head);
-        }
-
-        _listed = head;
     }
 }

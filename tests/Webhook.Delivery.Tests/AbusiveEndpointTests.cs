@@ -130,7 +130,7 @@ public sealed class AbusiveEndpointTests
         });
         await using var well = new RawEndpoint(Ok);
         using var client = Posting.Poster(60_000);
-        using var limiter = new DeliveryLimiter(256, 32, TimeProvider.System);
+        using var limiter = new DeliveryLimiter(256, 32, TimeProvider.System, new FakeProcessorLoad());
         using var queue = new PostQueue(client, limiter, new(), TimeProvider.System, throwIfPaused: null);
         for (var i = 0; i < hanging; i++)
         {

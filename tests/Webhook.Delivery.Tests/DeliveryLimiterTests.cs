@@ -23,7 +23,7 @@ public sealed class DeliveryLimiterTests
     public void Permits_are_granted_as_a_naive_model_gives_them(int? perHost) => Steps.Seeded().Sample(steps =>
     {
         var clock = new FakeTimeProvider();
-        using var limiter = new DeliveryLimiter(PerNode, perHost, clock);
+        using var limiter = new DeliveryLimiter(PerNode, perHost, clock, new FakeProcessorLoad());
         var model = new List<Asked>();
         foreach (var step in steps)
         {
@@ -78,7 +78,7 @@ public sealed class DeliveryLimiterTests
     [Fact]
     public void Slow_subscriptions_share_a_quarter_and_never_hold_up_the_others()
     {
-        using var limiter = new DeliveryLimiter(PerNode, PerHost, new FakeTimeProvider());
+        using var limiter = new DeliveryLimiter(PerNode, PerHost, new FakeTimeProvider(), new FakeProcessorLoad());
         var granted = 0;
         for (var i = 0; i < 20; i++)
         {
@@ -101,7 +101,7 @@ public sealed class DeliveryLimiterTests
         int hosts, int atFirst, int atMost)
     {
         var clock = new FakeTimeProvider();
-        using var limiter = new DeliveryLimiter(perNode: 500, perHost: 50, clock);
+        using var limiter = new DeliveryLimiter(perNode: 500, perHost: 50, clock, new FakeProcessorLoad());
         for (var i = 0; i < 3_000; i++)
         {
             limiter.Enter($"host-{i % hosts}", Begin, isAfterTimeout: false, static _ => { });
@@ -119,7 +119,7 @@ public sealed class DeliveryLimiterTests
     [Fact]
     public void Leaving_twice_releases_only_one_permit()
     {
-        using var limiter = new DeliveryLimiter(1, 1, new FakeTimeProvider());
+        using var limiter = new DeliveryLimiter(1, 1, new FakeTimeProvider(), new FakeProcessorLoad());
         var permit = limiter.Enter("host", Begin, false, _ => { });
         limiter.Leave(permit);
         limiter.Leave(permit);
@@ -129,7 +129,7 @@ public sealed class DeliveryLimiterTests
     [Fact]
     public void Default_host_share_leaves_room_for_other_hosts()
     {
-        using var limiter = new DeliveryLimiter(null, null, new FakeTimeProvider());
+        using var limiter = new DeliveryLimiter(null, null, new FakeTimeProvider(), new FakeProcessorLoad());
         var most = DeliveryLimiter.MaxInFlight(null);
         var granted = new Dictionary<string, int> { ["large"] = 0, ["second"] = 0, ["small"] = 0 };
         foreach (var (host, posts) in new[] { ("large", 2 * most), ("second", 2 * most), ("small", 1) })

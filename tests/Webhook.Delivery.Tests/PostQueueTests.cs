@@ -178,7 +178,7 @@ public sealed class PostQueueTests
 
     private static PostQueue CreateQueue(
         IWebhookPoster poster, TimeProvider clock, TransformationScheduler? scheduler = null, Action? throwIfPaused = null) =>
-        new(poster, new DeliveryLimiter(1, 1, clock), scheduler ?? new(), clock, throwIfPaused);
+        new(poster, new DeliveryLimiter(1, 1, clock, new FakeProcessorLoad()), scheduler ?? new(), clock, throwIfPaused);
 
     private sealed class BrokenPoster : IWebhookPoster
     {

@@ -22,7 +22,8 @@ internal sealed class NodeGauges : BackgroundService
         meter.CreateObservableGauge("webhook.node.start_time", () => startedAt, "s", "Unix time at which this node started");
         meter.CreateObservableGauge("webhook.in_flight", () => limiter.InFlight, "{post}", "POSTs in flight from this node");
         meter.CreateObservableGauge(
-            "webhook.in_line", () => limiter.Waiting, "{post}", "POSTs on this node that are waiting for a concurrency permit");
+            "webhook.in_line", () => limiter.Waiting, "{post}",
+            "POSTs on this node that are waiting for a permit or a processor");
         var console = services.GetService<NonBlockingConsole>();
         meter.CreateObservableCounter(
             "webhook.log.dropped", () => console?.Dropped ?? 0, "{line}",

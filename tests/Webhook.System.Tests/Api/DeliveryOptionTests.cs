@@ -127,6 +127,25 @@ public sealed class DeliveryOptionTests
         await endpoint.CountAsync(Events);
     }
 
+    [Fact]
+    [Trait("Category", "Gate")]
+    public async Task A_node_that_is_behind_holds_requests_back_and_then_delivers_them()
+    {
+        var load = new FakeProcessorLoad { Backlog = 10_000 };
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => StatusCodes.Status200OK);
+        await using var node = await ApiNode.StartAsync(folder: null, services => services.AddSingleton<IProcessorLoad>(load));
+        await node.CreateAsync(Id, endpoint.Url);
+        var payload = Encoding.UTF8.GetString(LessonPayload.Render(Lessons.Sample(Id, "event-1")));
+        await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/events", payload, "event-1");
+
+        await Eventually.TrueAsync(() => load.IsAwaited, "the request is waiting for a processor");
+        var limiter = node.Services.GetRequiredService<DeliveryLimiter>();
+        Assert.Equal((0, 1), (limiter.InFlight, limiter.Waiting));
+
+        load.ServeBacklog();
+        await endpoint.CountAsync(1);
+    }
+
     private static int Held(ManualResetEventSlim released)
     {
         released.Wait(TimeSpan.FromSeconds(30));

@@ -126,10 +126,10 @@ internal sealed class RecoveryReport(RecoveryInput input)
             $"After the start{condition}, if an outbox is incomplete or missing, resend from ten minutes before the backup:",
             ["webhook outbox resend --database URL --since TIME"]);
         PrintList(
-            $"After the start{condition}, if an outbox warns of a type that a customer still wants, select it and resend:",
+            $"After the start{condition}, if events of a type that a customer still wants are rejected, select it and retry:",
             [
                 "webhook subscription set ID --event-types TYPES",
-                "webhook outbox resend --database URL --since TIME --subscription ID",
+                "webhook outbox retry --database URL --subscription ID",
             ]);
     }
 

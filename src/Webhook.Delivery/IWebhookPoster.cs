@@ -58,7 +58,10 @@ public sealed record PostRequest(
     /// <summary>The subscription's cache. A test has none, so that it shows whether the secrets can be decrypted.</summary>
     public SecretCache? SecretCache { get; init; }
 
-    /// <summary>The result of the subscription's transformation, which <see cref="PostQueue"/> adds.</summary>
+    /// <summary>The payload with its own type's expressions.</summary>
+    internal SelectedEvent Event => Settings.Selection.Prepare(SubscriptionId, Payload);
+
+    /// <summary>The result of the event's transformation, which <see cref="PostQueue"/> adds.</summary>
     internal TransformedPayload? Transformed { get; init; }
 
     /// <summary>Set once <see cref="Settings"/> has plaintext.</summary>

@@ -86,7 +86,7 @@ internal sealed class PostQueue(
         /// <summary>The transformation comes first, so that waiting for it holds no permit.</summary>
         public void Enter()
         {
-            if (_request is { Settings.Transformation: not null, Transformed: null })
+            if (_request is { Transformed: null, Event.Transformation: not null })
             {
                 _ = TransformAsync();
                 return;
@@ -159,7 +159,7 @@ internal sealed class PostQueue(
         }
 
         private TransformedPayload Transform(long budget) => PayloadTransformer.TransformWithin(
-            budget, _request.Settings.Transformation!, _request.Payload, _request.WebhookId, _request.IsTest,
+            budget, _request.Event.Transformation!, _request.Payload, _request.WebhookId, _request.IsTest,
             _request.SubscriptionId);
 
         /// <summary>Starts the POST on the thread pool, so that it does not run on the thread that released the permit.</summary>

@@ -101,13 +101,20 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     }
 
     /// <summary>
-    /// Encodes the payload, or the transformation's result, as the body. An event whose transformation has failed is not sent.
+    /// Encodes the payload, or the transformation's result, as the body. An event that is withheld, or whose transformation has
+    /// failed, is not sent.
     /// </summary>
     /// <returns>The failure, or null if the request can be sent.</returns>
     private PostResult? Render(ref PostRequest request)
     {
         var body = request.Payload;
-        if (request.Settings.Transformation is not null)
+        var selected = request.Event;
+        if (selected.IsWithheld)
+        {
+            return NotSent(Outcome.TransformationFailed, selected.WithheldReason, ErrorKind.Transformation);
+        }
+
+        if (selected.Transformation is not null)
         {
             var transformed = request.Transformed ?? throw new InvalidOperationException("The payload was not transformed.");
             if (transformed.Error is { } error)

@@ -119,7 +119,7 @@ internal sealed class SubscriptionListReporter(
                 fields.IsEndpointWorking,
                 fields.Deferred,
                 durable.Held.Bytes,
-                FilterFacts.From(durable.FilterResults),
+                FilterFacts.From(durable.FilterResults, durable.Settings.Selection),
                 CertificateExpiries.From(
                     CertificateView.OfChain(fields.Tls?.ClientCertificate), CertificateView.OfEach(fields.Tls?.TrustedCa))),
         });
@@ -161,7 +161,9 @@ internal sealed class SubscriptionListReporter(
 
     private bool IsStale(SubscriptionState durable) =>
         durable.DeliveredAt?.UtcTicks - _deliveredAt >= DeliveryPrecision.Ticks
-        || FilterFacts.From(durable.FilterResults) != FilterFacts.From(_filterResults);
+        || (!ReferenceEquals(durable.FilterResults, _filterResults)
+            && FilterFacts.From(durable.FilterResults, durable.Settings!.Selection)
+            != FilterFacts.From(_filterResults, durable.Settings.Selection));
 
     private void SetTimer()
     {
@@ -194,15 +196,15 @@ internal sealed class SubscriptionListReporter(
             durable.LastError ?? LastRefusal(durable),
             durable.LastError is null,
             durable.Held.Deferred.Count,
-            durable.FilterResults?.LeftOut >= StatusRules.MinLeftOut,
-            durable.Settings.Filter,
+            durable.FilterResults?.PassesNothing(durable.Settings.Selection) == true,
+            durable.Settings.Selection,
             durable.Settings.Tls);
     }
 
     /// <summary>The fields whose change triggers an immediate write. Times are UTC ticks, with 0 for none.</summary>
     private readonly record struct RowFields(
         Phase Phase, int Parked, string Url, long DueAt, int Generation, long FailingSince, bool HasContact, string? LastError,
-        bool IsEndpointWorking, int Deferred, bool FilterPassesNothing, string? Filter, TlsSettings? Tls);
+        bool IsEndpointWorking, int Deferred, bool FilterPassesNothing, TypeSelection Selection, TlsSettings? Tls);
 }
 
 /// <summary>A subscription's entry in the subscription list.</summary>

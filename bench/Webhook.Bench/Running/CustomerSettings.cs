@@ -68,7 +68,7 @@ internal static class CustomerSettings
                     .With("X-Environment", new Secret("production")),
             },
             CustomerKind.Expressions => typical with { Filter = Filter, Transformation = Transformation },
-            CustomerKind.Listed or CustomerKind.Typed => typical with { EventTypes = $"{SampleEvent.Type} lesson.completed" },
+            CustomerKind.Listed or CustomerKind.Typed => typical with { EventTypes = [SampleEvent.Type, "lesson.completed"] },
             _ => typical,
         };
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Webhook.Domain;
 
@@ -31,6 +32,16 @@ internal static class SubscriptionSetCommand
                 + "header; \"X-Api-Key: value\" sets it, but exposes the value in process lists",
         };
         var texts = SettingsTable.Texts.ToDictionary(setting => setting.Name, CreateOption);
+        var expressions = new Option<string?>("--expressions")
+        {
+            Description =
+                "Filters and transformations of other types, as JSON: {\"TYPE\": {\"filter\": …, \"transformation\": …}}; "
+                + "\"\" removes all, - reads them from standard input",
+        };
+        var withoutLessons = new Option<bool>("--without-lessons")
+        {
+            Description = "Confirm that --event-types is meant to stop lessons",
+        };
         var tokenUrl = new Option<string?>("--oauth-token-url")
         {
             Description =
@@ -69,15 +80,16 @@ internal static class SubscriptionSetCommand
         var command = new Command("set", "Create, update or reactivate a subscription; omitted settings are kept") { id };
         Option[] options =
         [
-            callback, authorization, maxInFlight, secret, headers, .. texts.Values, tokenUrl, clientId, clientSecret, scope,
-            audience, discard, keepCredentials, isNew, pause, .. certificates.Options, Confirmation.Yes,
+            callback, authorization, maxInFlight, secret, headers, .. texts.Values, expressions, withoutLessons, tokenUrl,
+            clientId, clientSecret, scope, audience, discard, keepCredentials, isNew, pause, .. certificates.Options,
+            Confirmation.Yes,
         ];
         Array.ForEach(options, command.Add);
 
         command.SetAction(parsed =>
         {
             // Checked here because a command validator's error would hide errors in the id and the options.
-            var settings = command.Options.Except([discard, keepCredentials, isNew, pause, Confirmation.Yes]);
+            var settings = command.Options.Except([discard, keepCredentials, withoutLessons, isNew, pause, Confirmation.Yes]);
             if (!settings.Any(option => parsed.GetResult(option) is { Implicit: false }))
             {
                 Console.Error.WriteLine($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
@@ -87,6 +99,7 @@ internal static class SubscriptionSetCommand
             if (!StdinSecret.TryRead(parsed, authorization, out var header)
                 || !StdinSecret.TryRead(parsed, secret, out var signing)
                 || !StdinSecret.TryRead(parsed, clientSecret, out var client)
+                || !TryReadExpressions(parsed, expressions, out var entries)
                 || !certificates.TryRead(parsed, out var pem)
                 || !StdinSecret.TryReadHeaders(parsed, headers, out var customHeaders))
             {
@@ -111,6 +124,8 @@ internal static class SubscriptionSetCommand
                 ["client_certificate"] = pem.Certificate,
                 ["client_key"] = pem.Key,
                 ["trusted_ca"] = pem.TrustedCa,
+                ["expressions"] = entries,
+                ["without_lessons"] = parsed.GetValue(withoutLessons) ? true : null,
                 ["pause"] = parsed.GetValue(pause) ? true : null,
                 ["keep_credentials"] = parsed.GetValue(keepCredentials) ? true : null,
                 ["oauth"] = oauth switch
@@ -150,6 +165,28 @@ internal static class SubscriptionSetCommand
                 SubscriptionOutput.Print);
         });
         return command;
+    }
+
+    private static bool TryReadExpressions(ParseResult parsed, Option<string?> option, out object? entries)
+    {
+        entries = null;
+        if (!StdinSecret.TryReadAll(parsed, option, out var text))
+        {
+            return false;
+        }
+
+        try
+        {
+            entries = string.IsNullOrWhiteSpace(text) ? text : JsonElement.Parse(InvisibleCharacters.Trim(text));
+            return true;
+        }
+        catch (JsonException e)
+        {
+            Console.Error.WriteLine(
+                $"{option.Name}: Invalid JSON in line {e.LineNumber + 1}, at byte {e.BytePositionInLine + 1}. If your shell "
+                + $"removes quotes, put the JSON into a file, and pass it on standard input with {option.Name} -.");
+            return false;
+        }
     }
 
     private static async Task ConfirmUrlsAsync(ParseResult parsed, ApiConnection api, string id, string? url, string? tokenUrl)

@@ -28,8 +28,16 @@ internal static class SubscriptionOutput
             except:
             [
                 "status", "problems", "filter_results", "retry", "oauth", "client_certificate", "trusted_ca", "deferred_reason",
-                "parked_reason", "rejected", "outages",
+                "parked_reason", "rejected", "outages", "expressions",
             ]);
+        if (subscription.TryGetProperty("expressions", out var entries))
+        {
+            fields.AddRange(
+                from entry in entries.EnumerateObject()
+                from expression in entry.Value.EnumerateObject()
+                select ($"{entry.Name} {expression.Name}", Cell(entry.Value, expression.Name)));
+        }
+
         if (subscription.TryGetProperty("problems", out var problems))
         {
             fields.Insert(1, ("status", Cell(subscription, "status")));

@@ -19,7 +19,7 @@ internal sealed record CatalogFolder(IReadOnlyList<CatalogEntry> Types, IReadOnl
     private const int MaxDescriptionLength = 2_000;
 
     private static readonly CatalogEntry Lesson = new(
-        EventType.Lesson, "A learner completed a lesson.", EventTypeRules.Label(SampleLesson.Payload, hasList: true).ToArray());
+        EventType.Lesson, "A learner completed a lesson.", TypeSelection.AddLabel(SampleLesson.Payload).ToArray());
 
     private static readonly UTF8Encoding StrictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 

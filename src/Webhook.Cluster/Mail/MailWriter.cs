@@ -50,7 +50,9 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
         // A filter can name learners, so only verified contacts see it.
         if (notice == CustomerNotice.FilterPassesNothing && isConfirmed)
         {
-            facts.Add(("Filter", Truncation.Shorten(view.Filter!, MaxFilterLength)));
+            var (type, _) = view.FilterResults!.PassingNothing(view.Selection).First();
+            var label = view.Selection.SelectsOthers ? $"Filter for {type}" : "Filter";
+            facts.Add((label, Truncation.Shorten(view.Selection.For(type).Filter!, MaxFilterLength)));
         }
 
         if (view.Undelivered > 0 || notice is not (CustomerNotice.FilterPassesNothing or CustomerNotice.CertificateExpiring))
@@ -83,7 +85,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
         {
             CustomerNotice.Parked => parkedNotifiedAt,
             CustomerNotice.Outage => view.FailingSince,
-            CustomerNotice.FilterPassesNothing => view.FilterResults?.LeftOutSince,
+            CustomerNotice.FilterPassesNothing => StatusFacts.From(view).Filter.LeftOutSince,
             CustomerNotice.CertificateExpiring =>
                 CustomerNotices.After(default, notice, StatusFacts.From(view), now).CertificateExpiry,
             _ => outage?.NotifiedAt,
@@ -177,7 +179,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 [
                     MessageOf(view, ProblemKind.FilterPassesNothing),
                     "If that is not what you intended, correct the filter, and then replay the filtered events.",
-                    RetentionRules.DescribeReplayPeriod(view.FilterResults!.NothingPassedSince!.Value, policy.Retention, now),
+                    RetentionRules.DescribeReplayPeriod(FilterResults.NothingPassedIn(view), policy.Retention, now),
                 ],
                 "Check the filter"),
             CustomerNotice.CertificateExpiring => new MailContent(

@@ -59,8 +59,8 @@ internal sealed class EventOperations(
         ViewAsync(caller, target, () => statements.OpenAsync(target.Id, since, until, cancellation));
 
     /// <summary>
-    /// Applies a transformation to a stored event, or to a sample if <paramref name="eventId"/> is null. A
-    /// <paramref name="type"/> counts as selected, so that its branch can be tried before the list is saved.
+    /// Applies a transformation to a stored event, or to a sample if <paramref name="eventId"/> is null. The
+    /// <paramref name="type"/> need not be selected.
     /// </summary>
     public Task<Result<Preview>> PreviewAsync(
         Caller caller, string id, string? expression, string? eventId, CancellationToken cancellation, string? type = null) =>
@@ -71,7 +71,7 @@ internal sealed class EventOperations(
                 return tooLong;
             }
 
-            if (type is not null && EventTypeList.CheckNames([type]) is { } invalid)
+            if (type is not null && EventTypeList.CheckName(type) is { } invalid)
             {
                 return new CommandRejected(CommandError.Invalid, EventType.Field, invalid);
             }
@@ -83,21 +83,21 @@ internal sealed class EventOperations(
             }
 
             var view = stored.Value;
-            var list = EventTypeList.Join(view.EventTypes);
-            if (type is not null && !EventTypeList.Selects(list, type))
-            {
-                view = view with { EventTypes = [.. view.EventTypes ?? [EventType.Lesson], type] };
-            }
-
             var payload = eventId is null
-                ? EventTypeRules.SampleOf(policy, type ?? EventTypeRules.DefaultType(list), hasList: false).ToArray()
+                ? EventTypeRules.SampleOf(policy, type ?? view.Selection.DefaultType).ToArray()
                 : await search.GetPayloadAsync(id, eventId, cancellation);
             if (payload.IsRejected)
             {
                 return payload.Rejection;
             }
 
-            return await transformations.PreviewAsync(view, expression, payload.Value, eventId, cancellation);
+            if (type is not null && view.Selection.Prepare(id, payload.Value).Type is var actual && actual != type)
+            {
+                return new CommandRejected(
+                    CommandError.Invalid, EventType.Field, $"The event has the type {actual}. Choose an event of the type {type}.");
+            }
+
+            return await transformations.PreviewAsync(policy, view, expression, payload.Value, eventId, cancellation);
         });
 
     public Task<Result<Replayed>> ReplayAsync(

@@ -14,20 +14,20 @@ internal sealed record FilterPreview(
 {
     public static readonly FilterPreview None = new([], [], 0, []);
 
-    /// <summary>Applies <paramref name="expression"/>; an empty expression sends every event.</summary>
+    /// <summary>Applies each event's own filter in <paramref name="selection"/>, which need not be saved.</summary>
     /// <remarks>Together, the events may cost as much as a transformation, so each takes a turn of its own.</remarks>
     public static async Task<FilterPreview> ApplyAsync(
-        TransformationScheduler scheduler, string id, string expression, IReadOnlyList<RecentEvent> events,
-        bool hasList, CancellationToken cancellation)
+        TransformationScheduler scheduler, string id, TypeSelection selection, IEnumerable<RecentEvent> events,
+        CancellationToken cancellation)
     {
         var results = new List<(RecentEvent Event, FilterResult Result)>();
         foreach (var e in events)
         {
-            var payload = EventTypeRules.Label(e.Payload, hasList);
-            var result = expression.Length == 0
+            var selected = selection.Prepare(id, e.Payload);
+            var result = selected.Filter is not { } filter
                 ? new FilterResult(true)
                 : await scheduler.RunAsync(
-                    id, EvaluationKind.Interactive, _ => PayloadFilter.Evaluate(expression, payload, e.EventId, id),
+                    id, EvaluationKind.Interactive, _ => PayloadFilter.Evaluate(filter, selected.Label(), e.EventId, id),
                     cancellation);
             results.Add((e, result));
         }

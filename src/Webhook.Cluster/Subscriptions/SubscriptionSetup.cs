@@ -28,6 +28,7 @@ internal static class SubscriptionSetup
         .AddSingleton<StatusReader>()
         .AddSingleton<OverdueSearch>()
         .AddSingleton<MemberVersions>()
+        .AddSingleton<SelectionReview>()
         .AddSingleton<SettingsWriter>()
         .AddSingleton<SubscriptionExporter>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, publicUrl));

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -8,24 +9,42 @@ namespace Webhook.Cluster.Subscriptions;
 /// <summary>Previews a payload transformation before it is saved. Used by the API and the dashboard.</summary>
 internal static class TransformationPreview
 {
-    /// <summary>A new expression that saving would reject gets that error instead of a result.</summary>
+    /// <summary>
+    /// Tries the expression as the transformation of the payload's type. A new expression that saving would reject gets that
+    /// error instead of a result. <paramref name="eventId"/> is null for a type's example.
+    /// </summary>
     public static async Task<Preview> PreviewAsync(
-        this TransformationScheduler scheduler, SubscriptionView stored, string? expression, ReadOnlyMemory<byte> payload,
-        string? eventId, CancellationToken cancellation)
+        this TransformationScheduler scheduler, DeliveryPolicy policy, SubscriptionView stored, string? expression,
+        ReadOnlyMemory<byte> payload, string? eventId, CancellationToken cancellation)
     {
-        var eventTypes = EventTypeList.Join(stored.EventTypes);
-        var labelled = EventTypeRules.Label(payload, hasList: eventTypes is not null);
-        var preview = await RunAsync(budget => Apply(budget, stored.Id, expression, labelled, eventId, eventTypes));
-        var change = SettingsRules.Trim(SettingsChange.None with { Transformation = expression });
-        if (change.Transformation.Value == stored.Transformation)
+        var selected = stored.Selection.Prepare(stored.Id, payload);
+        var label = stored.Selection.LabelOf(selected.Type);
+        var text = new TypeExpressions(null, expression).Trim().Transformation;
+        if (eventId is null && !EventTypeRules.HasExample(policy, selected.Type)
+            && (text is null || TransformationExpression.TryParse(text) is not null))
+        {
+            return new Preview(null, ExpressionWarnings.DescribeUntried(TypeExpressions.TransformationField), null)
+            {
+                NoExample = true,
+            };
+        }
+
+        var preview = await RunAsync(budget => Apply(budget, stored.Id, text, selected.Label(), eventId, label));
+        if (text is null || text == selected.Transformation)
         {
             return preview;
         }
 
-        // An expression that does not fit the event types often fails too, and that error would not say how to write it.
-        var rejection = await RunAsync(budget => preview.Error is null
-            ? ExpressionChecks.CheckAll(budget, stored.Id, change, stored)
-            : ExpressionRules.Check(FieldUseAnalysis.Analyze, stored.Id, ExpressionSettings.From(stored), change));
+        // An expression that reads a missing type often fails too, and that error would not say how to write it.
+        var rejection = label is null
+            ? SelectionRules.CheckWithoutList(policy, stored.Id, TypeExpressions.TransformationField, text)
+            : null;
+        if (rejection is null && preview.Error is null)
+        {
+            rejection = await RunAsync(budget => ExpressionChecks.CheckTransformation(budget, text, label)
+                ?? ExpressionChecks.CheckNew(budget, TypeExpressions.TransformationField, text, label));
+        }
+
         return rejection is null ? preview : new Preview(null, rejection.Detail, null);
 
         Task<T> RunAsync<T>(Func<long, T> evaluate) =>
@@ -37,7 +56,7 @@ internal static class TransformationPreview
     /// <paramref name="id"/> is the subscription id, and <paramref name="eventId"/> is null for the sample.
     /// </summary>
     public static Preview Apply(
-        long budget, string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId, string? eventTypes = null)
+        long budget, string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId, string? label = null)
     {
         if (string.IsNullOrWhiteSpace(expression))
         {
@@ -51,7 +70,7 @@ internal static class TransformationPreview
             return new Preview(ParseJson(transformed.Body), null, null);
         }
 
-        var advice = ExpressionAdvice.For(expression, isFilter: false, eventTypes);
+        var advice = ExpressionAdvice.For(expression, isFilter: false, label);
         return new Preview(null, $"{error} {advice}".TrimEnd(), transformed.Position);
     }
 
@@ -63,4 +82,9 @@ internal static class TransformationPreview
 /// <param name="Result">The body that would be sent, or null if there is an error.</param>
 /// <param name="Error">Why the transformation failed or cannot be saved, or null on success.</param>
 /// <param name="Position">The 1-based character position of the error in the expression, or null if unknown.</param>
-public sealed record Preview(JsonElement? Result, string? Error, int? Position);
+public sealed record Preview(JsonElement? Result, string? Error, int? Position)
+{
+    /// <summary>True if the catalog has no example of the type, so that the expression was not tried. Omitted otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NoExample { get; init; }
+}

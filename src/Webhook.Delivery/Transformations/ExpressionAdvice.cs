@@ -86,7 +86,10 @@ internal static partial class ExpressionAdvice
     public static bool IsPlainName(string name) => PlainName.IsMatch(name);
 
     /// <summary>Returns advice on the syntax, or else on the fields and types; null if there is none.</summary>
-    public static string? For(string expression, bool isFilter, string? eventTypes = null)
+    /// <param name="expression">The JMESPath expression.</param>
+    /// <param name="isFilter">Whether the expression must be a condition.</param>
+    /// <param name="label">The <see cref="TypeSelection.LabelOf"/> of the expression's type.</param>
+    public static string? For(string expression, bool isFilter, string? label = null)
     {
         if (string.IsNullOrWhiteSpace(expression) || expression.Length > SettingsRules.MaxTransformationLength)
         {
@@ -103,7 +106,7 @@ internal static partial class ExpressionAdvice
             // A custom field such as cost-center is valid, as a subtraction.
             return Hyphen.IsIn(expression, out var quoted)
                 ? $"{Hyphen.Advice} Try: {quoted}"
-                : ExpressionLinter.Check(expression, isFilter, eventTypes);
+                : ExpressionLinter.Check(expression, isFilter, label);
         }
 
         var advice = new List<string>();
@@ -118,7 +121,7 @@ internal static partial class ExpressionAdvice
         if (IsValid(expression))
         {
             // Never suggest an expression that would get a warning.
-            advice.Add(ExpressionLinter.Check(expression, isFilter, eventTypes) ?? $"Try: {expression}");
+            advice.Add(ExpressionLinter.Check(expression, isFilter, label) ?? $"Try: {expression}");
         }
 
         return advice.Count > 0 ? string.Join(' ', advice.Distinct(StringComparer.Ordinal)) : null;

@@ -9,7 +9,7 @@ namespace Webhook.Delivery.Transformations;
 /// Finds the parts of a valid expression that cannot mean what they say, given the payload's schema. Custom fields and the
 /// results of projections can be anything, so they never cause a warning.
 /// </summary>
-internal sealed class ExpressionLinter(string text, string? eventTypes)
+internal sealed class ExpressionLinter(string text, string? label)
 {
     private const int MaxWarnings = 3;
 
@@ -21,7 +21,7 @@ internal sealed class ExpressionLinter(string text, string? eventTypes)
     private const int MaxSteps = 4_000;
 
     private readonly List<string> _warnings = [];
-    private readonly Shape _event = Shape.EventFor(eventTypes);
+    private readonly Shape _event = Shape.EventFor(label);
     private long _steps;
 
     /// <summary>Where a value stands, which decides what an unknown name or a constant probably means.</summary>
@@ -34,9 +34,9 @@ internal sealed class ExpressionLinter(string text, string? eventTypes)
 
     /// <summary>Returns the first warnings, each with its correction; null if there are none.</summary>
     /// <exception cref="TransformationException">The expression is invalid.</exception>
-    public static string? Check(string expression, bool isFilter, string? eventTypes)
+    public static string? Check(string expression, bool isFilter, string? label)
     {
-        var linter = new ExpressionLinter(expression, eventTypes);
+        var linter = new ExpressionLinter(expression, label);
         linter.Visit(TransformationExpression.Parse(expression).Root, linter._event, isFilter ? Role.Condition : Role.Value);
         var warnings = linter._warnings.Distinct(StringComparer.Ordinal).Take(MaxWarnings).ToList();
         if (linter._steps > MaxSteps)
@@ -201,16 +201,14 @@ internal sealed class ExpressionLinter(string text, string? eventTypes)
             : Shape.Condition;
     }
 
-    /// <summary>A misspelled name sends its events down the other branch.</summary>
     private string? CheckTypeName(Shape field, Shape value)
     {
-        if (field is not { IsPath: true, Name: EventType.Field } || value.ConstantText is not { } name
-            || name == EventType.Lesson || EventTypeList.Selects(eventTypes, name))
+        if (field is not { IsPath: true, Name: EventType.Field } || value.ConstantText is not { } name || name == label)
         {
             return null;
         }
 
-        return $"{ShortName(value)} is not among the selected event types, so type never has that value.";
+        return $"This expression sees only events of the type {label}, so type is never {ShortName(value)}.";
     }
 
     private Shape VisitJunction(MeteredExpression node, Shape current, Role role)

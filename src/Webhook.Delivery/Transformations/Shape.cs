@@ -1,5 +1,4 @@
 using Newtonsoft.Json.Linq;
-using Webhook.Domain;
 using Webhook.Messages;
 
 namespace Webhook.Delivery.Transformations;
@@ -31,10 +30,7 @@ internal sealed record Shape(ValueKind Kind, string Name)
         Fields = FromFields([PayloadField.TypedRoot[0], .. PayloadField.Root], ""),
     };
 
-    private static readonly Shape AnyEvent = Event with
-    {
-        Fields = FromFields([.. PayloadField.TypedRoot.UnionBy(PayloadField.Root, field => field.Name)], ""),
-    };
+    private static readonly Shape TypedEvent = Event with { Fields = FromFields(PayloadField.TypedRoot, "") };
 
     /// <summary>Whether <see cref="Name"/> is a path in the payload.</summary>
     public bool IsPath { get; init; }
@@ -76,16 +72,13 @@ internal sealed record Shape(ValueKind Kind, string Name)
     /// <summary>This object's fields, and theirs.</summary>
     public IEnumerable<Shape> Descendants => Fields?.Values.SelectMany(child => child.Descendants.Prepend(child)) ?? [];
 
-    /// <summary>The events of a subscription with this list of event types, which can be null.</summary>
-    public static Shape EventFor(string? eventTypes)
+    /// <summary>The events whose field <c>type</c> has this value. Null means lessons without that field.</summary>
+    public static Shape EventFor(string? label) => label switch
     {
-        if (eventTypes is null)
-        {
-            return Event;
-        }
-
-        return EventTypeList.SelectsOthers(eventTypes) ? AnyEvent : LabelledLesson;
-    }
+        null => Event,
+        EventType.Lesson => LabelledLesson,
+        _ => TypedEvent,
+    };
 
     public static Shape FromConstant(JToken value)
     {

@@ -36,6 +36,10 @@ public sealed record Replayed(int Queued, IReadOnlyList<string> NotFound) : ISub
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Filtered { get; init; }
 
+    /// <summary>How many events of the time range were skipped, because their type is not selected. Omitted if none were.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Unselected { get; init; }
+
     /// <summary>Events delivered before this time may have expired without being counted. Omitted if all were counted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? UncountedUntil { get; init; }
@@ -73,8 +77,14 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     /// <summary>The <see cref="Code"/> of an expression that reads <c>type</c> in a subscription without a list.</summary>
     internal const string TypeWithoutList = "type-without-list";
 
-    /// <summary>The <see cref="Code"/> of any other expression that does not fit the list of event types.</summary>
+    /// <summary>The <see cref="Code"/> of a removal of the list, while an expression of lessons reads <c>type</c>.</summary>
     internal const string EventTypeMismatch = "event-type-mismatch";
+
+    /// <summary>The <see cref="Code"/> of a change that does not name the expressions of every type that it affects.</summary>
+    internal const string MissingExpressions = "missing-expressions";
+
+    /// <summary>The <see cref="Code"/> of a list that unselects lessons without saying so.</summary>
+    internal const string StopsLessons = "stops-lessons";
 
     /// <summary>
     /// The <see cref="Field"/> of a rejection that concerns an event instead of its subscription. An actor sends such a

@@ -1,23 +1,36 @@
+using System.Collections.ObjectModel;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Domain;
 
-/// <summary>
-/// The setting <c>event_types</c>. It is stored as one text, with the names sorted and separated by spaces, so that equal lists
-/// are equal settings. A subscription without a list receives only lessons.
-/// </summary>
-internal static class EventTypeList
+/// <summary>Names of event types, sorted and distinct. Stored as one text, in which spaces separate the names.</summary>
+[JsonConverter(typeof(Converter))]
+[CollectionBuilder(typeof(EventTypeList), nameof(Create))]
+public sealed class EventTypeList : ReadOnlyCollection<string>, IEquatable<EventTypeList>
 {
-    public const string Field = "event_types";
+    internal const string Field = "event_types";
 
-    public const int MaxTypes = 100;
+    internal const int MaxTypes = 100;
 
     /// <summary>Leaves room for a separator and a space after each name.</summary>
     private const int MaxLength = MaxTypes * (EventType.MaxLength + 2);
 
-    /// <summary>Splits an entered or stored list into its sorted names. Null if there is no list.</summary>
-    public static string[]? Parse(string? list)
+    private const int MaxNamesInMessage = 5;
+
+    private readonly string[] _names;
+
+    private EventTypeList(string[] names)
+        : base(names) => _names = names;
+
+    public static EventTypeList Create(ReadOnlySpan<string> names) =>
+        new([.. names.ToArray().Distinct().Order(StringComparer.Ordinal)]);
+
+    /// <summary>Splits an entered or stored list, without checking its names. Null if the text is blank.</summary>
+    public static EventTypeList? Parse(string? list)
     {
         if (string.IsNullOrWhiteSpace(list))
         {
@@ -26,64 +39,63 @@ internal static class EventTypeList
 
         // Next to commas, a space is part of a name, so that "Lesson completed, Course completed" is rejected.
         var separators = list.AsSpan().ContainsAny(',', ';') ? ",;\t\r\n" : " \t\r\n";
-        var names = list.Split(separators.ToCharArray(), StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        return [.. names.Distinct().Order(StringComparer.Ordinal)];
+        return Create(
+            list.Split(separators.ToCharArray(), StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
     }
 
-    /// <summary>The stored form of the names. Null if there is no list.</summary>
-    public static string? Join(IEnumerable<string>? names) =>
-        names is null ? null : string.Join(' ', names.Distinct().Order(StringComparer.Ordinal));
+    public bool Equals(EventTypeList? other) => other is not null && _names.AsSpan().SequenceEqual(other._names);
 
-    public static string? Normalize(string? list) => Join(Parse(list));
+    public override bool Equals(object? obj) => Equals(obj as EventTypeList);
 
-    public static CommandRejected? Check(string? list)
+    public override int GetHashCode() => HashCode.Combine(Count, _names.FirstOrDefault());
+
+    /// <summary>The stored form, which <see cref="Parse"/> reads.</summary>
+    public override string ToString() => string.Join(' ', _names);
+
+    internal static CommandRejected? Check(string? list)
     {
         var error = list?.Length > MaxLength ? $"The list is too long. List at most {MaxTypes} types." : CheckNames(Parse(list));
         return error is null ? null : new CommandRejected(CommandError.Invalid, Field, error);
     }
 
     /// <summary>Returns what is wrong with the names, or null.</summary>
-    public static string? CheckNames(IReadOnlyCollection<string>? names)
+    internal static string? CheckNames(IReadOnlyCollection<string>? names)
     {
         if (names?.Count is 0 or > MaxTypes)
         {
             return $"The list has {names.Count} types. List 1 to {MaxTypes} types, or remove the list to receive only lessons.";
         }
 
-        if (names?.FirstOrDefault(name => !EventType.IsValid(name)) is not { } invalid)
+        return names?.Select(CheckName).FirstOrDefault(problem => problem is not null);
+    }
+
+    /// <inheritdoc cref="CheckNames"/>
+    internal static string? CheckName(string name)
+    {
+        if (EventType.IsValid(name))
         {
             return null;
         }
 
-        var advice = invalid.Contains('*')
+        var advice = name.Contains('*')
             ? "Wildcards are not supported, so list each type."
             : $"A name has {EventType.NameRule}, such as course.completed.";
-        return $"\"{ValueTexts.Printable(invalid)}\" is not the name of a type. {advice}";
+        return $"\"{ValueTexts.Printable(name)}\" is not the name of a type. {advice}";
     }
 
-    /// <summary>Whether a stored list selects a type. Allocates nothing, because it runs for each event.</summary>
-    /// <param name="list">Null if the subscription has no list.</param>
-    /// <param name="type">Null for a lesson.</param>
-    public static bool Selects(string? list, string? type)
+    /// <summary>Joins the first few names for a message.</summary>
+    internal static string Describe(IReadOnlyCollection<string> names) =>
+        string.Join(", ", names.Take(MaxNamesInMessage))
+        + (names.Count > MaxNamesInMessage ? $" and {names.Count - MaxNamesInMessage} more" : "");
+
+    internal bool Has(string name) => Array.BinarySearch(_names, name, StringComparer.Ordinal) >= 0;
+
+    internal sealed class Converter : JsonConverter<EventTypeList>
     {
-        var names = (list ?? EventType.Lesson).AsSpan();
-        foreach (var name in names.Split(' '))
-        {
-            if (names[name].SequenceEqual(type ?? EventType.Lesson))
-            {
-                return true;
-            }
-        }
+        public override EventTypeList? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            Parse(reader.GetString());
 
-        return false;
+        public override void Write(Utf8JsonWriter writer, EventTypeList value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(value.ToString());
     }
-
-    /// <summary>Whether a stored list selects a type besides lessons.</summary>
-    public static bool SelectsOthers(string? list) => list is not (null or EventType.Lesson);
-
-    /// <summary>
-    /// Whether a rejected event is the subscription's problem. An invalid name may have been meant for any type but lessons.
-    /// </summary>
-    public static bool Concerns(string? list, string? type) =>
-        type == EventType.InvalidName ? SelectsOthers(list) : Selects(list, type);
 }

@@ -78,6 +78,8 @@ public static partial class SettingsRules
             static (given, _) => given.IsEncrypted ? given : new Secret(InvisibleCharacters.Trim(given.Value))) with
         {
             CallbackUrl = change.CallbackUrl.Select(InvisibleCharacters.Trim),
+            Expressions = change.Expressions.Select(
+                static entries => entries.ToDictionary(entry => entry.Key, entry => entry.Value?.Trim())),
             OAuth = change.OAuth.Select(static client => client with
             {
                 TokenUrl = client.TokenUrl.Select(InvisibleCharacters.Trim),
@@ -96,6 +98,7 @@ public static partial class SettingsRules
         CheckUrl(change.CallbackUrl, allowHttp, isNew)
         ?? CheckMaxInFlight(change.MaxInFlight.Value)
         ?? SettingsTable.Texts.Select(text => text.Check(text.Given(change).Value)).FirstOrDefault(error => error is not null)
+        ?? SelectionRules.CheckEntries(change.Expressions.Value)
         ?? CheckOAuth(change, allowHttp)
         ?? CheckSecrets(change);
 

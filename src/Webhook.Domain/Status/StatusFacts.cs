@@ -37,7 +37,7 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
         Deferred = view.Deferred,
         IsFull = view.Full,
         Rejected = view.Rejected,
-        Filter = FilterFacts.From(view.FilterResults),
+        Filter = FilterFacts.From(view.FilterResults, view.Selection),
         Certificates = CertificateExpiries.From(view.ClientCertificate, view.TrustedCa),
         IsIncomplete = view.RejectionsUnchecked,
     };
@@ -70,11 +70,52 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
 public sealed record ListedFacts(
     bool IsEndpointWorking, int Deferred, long HeldBytes, FilterFacts Filter, CertificateExpiries Certificates);
 
-/// <summary>The part of <see cref="FilterResults"/> that can be a problem.</summary>
+/// <summary>The part of <see cref="FilterResults"/> that can be a problem, for all selected types together.</summary>
 public readonly record struct FilterFacts(long LeftOut, DateTimeOffset? LeftOutSince, DateTimeOffset? FailingSince)
 {
-    public static FilterFacts From(FilterResults? results) =>
-        results is null ? default : new(results.LeftOut, results.LeftOutSince, results.FailingSince);
+    /// <summary>The types whose filters have left out those events; null if lessons are the only type.</summary>
+    public EventTypeList? LeftOutTypes { get; init; }
+
+    /// <summary>The types whose filters are failing; null if there are none, or if lessons are the only type.</summary>
+    public EventTypeList? FailingTypes { get; init; }
+
+    internal static FilterFacts From(FilterResults? results, TypeSelection selection)
+    {
+        if (results is null)
+        {
+            return default;
+        }
+
+        if (!selection.SelectsOthers)
+        {
+            return new FilterFacts(results.LeftOut, results.LeftOutSince, results.FailingSince);
+        }
+
+        // Each filter must reach the threshold by itself.
+        var leavingOut = results.PassingNothing(selection).ToList() is [_, ..] passingNothing
+            ? passingNothing
+            : [.. results.ByType(selection).Where(item => item.Results.LeftOut > 0).OrderBy(item => -item.Results.LeftOut).Take(1)];
+        var failing = results.ByType(selection).Where(item => item.Results.FailingSince is not null).ToList();
+        return new FilterFacts(
+            leavingOut.Sum(item => item.Results.LeftOut), leavingOut.Min(item => item.Results.LeftOutSince),
+            failing.Min(item => item.Results.FailingSince))
+        {
+            LeftOutTypes = leavingOut.Count == 0 ? null : [.. leavingOut.Select(item => item.Type)],
+            FailingTypes = failing.Count == 0 ? null : [.. failing.Select(item => item.Type)],
+        };
+    }
+
+    /// <summary>The subject of a sentence about the filters of these types, such as "The filter for course.completed".</summary>
+    internal static string NameFilters(EventTypeList? types) => types switch
+    {
+        null => "The filter",
+        [var type] => $"The filter for {type}",
+        _ => $"The filters for {EventTypeList.Describe(types)}",
+    };
+
+    /// <summary>Says how many events were left out, without a full stop.</summary>
+    internal string DescribeLeftOut() => $"{NameFilters(LeftOutTypes)} {(LeftOutTypes?.Count > 1 ? "have" : "has")} left out "
+        + $"{CountText.Count(LeftOut, "event")} and passed none";
 }
 
 /// <summary>When the client certificate expires, and when the first of the trusted CAs does.</summary>

@@ -216,7 +216,7 @@ public static class StatusRules
     private static SubscriptionProblem? FilterPassesNothing(FilterFacts filter) =>
         filter.LeftOut < MinLeftOut
             ? null
-            : new(ProblemKind.FilterPassesNothing, $"The filter has left out {Count(filter.LeftOut, "event")} and passed none.")
+            : new(ProblemKind.FilterPassesNothing, $"{filter.DescribeLeftOut()}.")
             {
                 Count = filter.LeftOut,
                 Since = filter.LeftOutSince,
@@ -225,7 +225,10 @@ public static class StatusRules
     private static SubscriptionProblem? FilterFails(FilterFacts filter) =>
         filter.FailingSince is not { } since
             ? null
-            : new(ProblemKind.FilterFails, "The filter gave an error for the latest event.") { Since = since };
+            : new(ProblemKind.FilterFails, $"{FilterFacts.NameFilters(filter.FailingTypes)} gave an error for the latest event.")
+            {
+                Since = since,
+            };
 
     private static SubscriptionProblem? Expiry(CertificateExpiries expiring, DateTimeOffset now)
     {

@@ -11,6 +11,8 @@ internal sealed class ExpressionSurface : Surface
 {
     private const long Budget = WorkMeter.TransformationBudget;
 
+    private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), AllowHttp: false);
+
     /// <summary>Work that grows faster than its input only shows on long values.</summary>
     private static readonly byte[] LongPayload = Encoding.UTF8.GetBytes($$"""
         {
@@ -39,8 +41,12 @@ internal sealed class ExpressionSurface : Surface
 
     private static void Save(SettingsChange change)
     {
-        var message = ExpressionChecks.Check(Budget, change)?.Detail
-            ?? string.Concat(ExpressionChecks.GetWarnings(Budget, change));
+        var (filter, transformation) = (change.Filter.Value, change.Transformation.Value);
+        var rejection = ExpressionChecks.CheckFilter(filter, label: null)
+            ?? ExpressionChecks.CheckTransformation(Budget, transformation, label: null);
+        var message = rejection?.Detail ?? string.Concat(filter is null
+            ? ExpressionWarnings.ForTransformation(Policy, Budget, transformation!, label: null)
+            : ExpressionWarnings.ForFilter(Policy, filter, label: null));
         Promise(message.Length <= 64 * 1024, "Errors and warnings are no larger than an event.");
     }
 }

@@ -52,7 +52,11 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         ["client_certificate"] = new { client_certificate = Client.Pem, client_key = Client.Key },
         ["client_key"] = new { client_certificate = Client.Pem, client_key = Client.Key },
         ["trusted_ca"] = new { trusted_ca = Client.Pem },
-        ["event_types"] = new { event_types = "course.completed" },
+        ["event_types"] = new { event_types = "lesson.completed" },
+        ["expressions"] = new
+        {
+            expressions = new { course = new { filter = "user.id == '7'", transformation = "{id: user.id}" } },
+        },
     };
 
     /// <summary>Who may set and remove each setting. It repeats the table, so that no permission changes by accident.</summary>
@@ -71,6 +75,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         ["client_key"] = SettingAccess.CustomerToo,
         ["trusted_ca"] = SettingAccess.CustomerToo,
         ["event_types"] = SettingAccess.CustomerToo,
+        ["expressions"] = SettingAccess.CustomerToo,
     };
 
     /// <summary>The settings that leave the request to the endpoint as it is, so that changing them ends no suspension.</summary>
@@ -121,7 +126,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         // The signing secret has a button that rotates it.
         "secret",
         // These have their own dialogs.
-        "filter", "event_types",
+        "filter", "event_types", "expressions",
     ];
 
     private readonly ApiNode _node;

@@ -44,31 +44,10 @@ public sealed class SuggestedTransformationTests
     }
 
     [Theory]
-    [InlineData("score_percent")]
-    [InlineData("lesson.retake_score")]
-    [InlineData("user.ext_uid")]
-    public void An_event_that_cannot_have_the_field_reaches_the_existing_transformation_unchanged(string field)
-    {
-        const string present = "{type: type, fields: keys(@), is_lesson: type == 'lesson.completed'}";
-        var typed = """{"type":"course.created","data":{"secret":1}}"""u8.ToArray();
-        var lesson = EventTypeRules.Label(SampleLesson.Shortest, hasList: true);
-        const string list = "course.created lesson.completed";
-
-        var composed = SuggestedTransformation.For(Lacking(field), present, list)!.Expression;
-        var alone = SuggestedTransformation.For(Lacking(field), null, list)!.Expression;
-
-        Assert.Equal(
-            PayloadTransformer.Transform(present, typed).Body.ToArray(),
-            PayloadTransformer.Transform(composed, typed).Body.ToArray());
-        Assert.Null(PayloadTransformer.Transform($"{alone} | {field}", lesson).Error);
-        Assert.Null(ExpressionRules.FindTransformationProblem(FieldUseAnalysis.Analyze(alone)!.Value, list));
-    }
-
-    [Theory]
     [InlineData("user")]
     [InlineData("data.course.id")]
     public void Nothing_is_suggested_for_a_missing_learner_or_for_data(string field) =>
-        Assert.Null(SuggestedTransformation.For(Lacking(field), null, "course.created"));
+        Assert.Null(SuggestedTransformation.For(Lacking(field), null));
 
     [Fact]
     public void Nothing_is_suggested_for_a_field_that_is_not_missing() =>

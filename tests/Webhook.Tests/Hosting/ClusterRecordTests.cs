@@ -82,6 +82,37 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void Expressions_for_each_type_have_their_own_manifests()
+    {
+        var change = (SettingsChange.None with { WithoutLessons = true }).WithEntries(new Dictionary<string, TypeExpressions?>
+        {
+            ["course.assigned"] = null,
+            ["course.completed"] = new("user.id == '1'", null),
+        });
+        object[] messages =
+        [
+            new PutSubscription(Id, change, Discard: null),
+            new CreateSubscription(Id, change, Discard: null),
+            new AcceptInvitation(Id, change),
+        ];
+        Assert.Equal(["cp8", "cn7", "ci3"], messages.Select(ClusterRecords.Table.ManifestOf));
+        Assert.All(messages, message => GoldenFile.Check(ClusterRecords.Table, "cluster", message));
+    }
+
+    [Fact]
+    public void Copies_of_the_longest_expressions_for_all_types_fit_into_a_remoting_frame()
+    {
+        var longest = new TypeExpressions(new string('\'', 4096), new string('`', 4096));
+        var entries = Enumerable.Range(0, 100).ToDictionary(number => $"type{number}", TypeExpressions? (_) => longest);
+        var put = new PutSubscription(Id, SettingsChange.None.WithEntries(entries), Discard: null);
+
+        var bytes = ClusterRecords.Table.Write(put);
+
+        Assert.InRange(bytes.Length, 8192, 12_000);
+        Assert.Equal(entries, Assert.IsType<PutSubscription>(ClusterRecords.Table.Read(bytes, "cp8")).Change.Expressions.Value);
+    }
+
+    [Fact]
     public void Notifications_and_the_removal_of_a_list_keep_the_manifests_of_lessons()
     {
         object[] messages =

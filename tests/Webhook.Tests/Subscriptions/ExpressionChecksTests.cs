@@ -12,6 +12,8 @@ public sealed class ExpressionChecksTests
 {
     private const long Budget = WorkMeter.TransformationBudget;
 
+    private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), AllowHttp: false);
+
     [Fact]
     public Task Any_expression_is_evaluated_previewed_and_checked_with_bounded_work() => CheckAsync(Enumerable.Range(0, 40));
 
@@ -23,11 +25,9 @@ public sealed class ExpressionChecksTests
     public async Task Merging_a_large_object_many_times_is_analyzed_with_bounded_work()
     {
         var fields = string.Join(',', Enumerable.Range(0, 280).Select(number => $"k{number}:@"));
-        var expression = $"{{{fields}}} | merge({string.Join(',', Enumerable.Repeat('@', 1_000))}).k7.score";
+        var expression = $"{{{fields}}} | merge({string.Join(',', Enumerable.Repeat('@', 1_000))}).k7.type";
 
-        var use = await BoundedWork.RunAsync("merge", maxMegabytes: 30, () => FieldUseAnalysis.Analyze(expression));
-
-        Assert.Equal(FieldUse.ReadsLesson, use);
+        Assert.True(await BoundedWork.RunAsync("merge", maxMegabytes: 30, () => TypeFieldAnalysis.ReadsType(expression)));
     }
 
     [Theory]
@@ -37,9 +37,9 @@ public sealed class ExpressionChecksTests
     public void Text_joined_with_plus_is_saved_with_a_warning_that_names_join(string transformation)
     {
         var change = SettingsChange.None with { Transformation = transformation };
-        var warning = string.Concat(ExpressionChecks.GetWarnings(Budget, change));
+        var warning = Save(change);
 
-        Assert.Null(ExpressionChecks.Check(Budget, change));
+        Assert.Null(ExpressionChecks.CheckTransformation(Budget, transformation, label: null));
         Assert.Contains("join(", warning, StringComparison.Ordinal);
         Assert.DoesNotContain("default", warning, StringComparison.Ordinal);
     }
@@ -63,15 +63,22 @@ public sealed class ExpressionChecksTests
             var transformation = SettingsChange.None with { Transformation = expression };
 
             await BoundedWork.RunAsync(name, maxMegabytes: 12, () => PayloadFilter.Evaluate(expression, payload));
-            await BoundedWork.RunAsync(name, maxMegabytes: 12, () => FieldUseAnalysis.Analyze(expression));
+            await BoundedWork.RunAsync(name, maxMegabytes: 12, () => TypeFieldAnalysis.ReadsType(expression));
             await BoundedWork.RunAsync(name, maxMegabytes: 30, () => Save(filter));
             await BoundedWork.RunAsync(name, maxMegabytes: 400, () => Save(transformation));
             await BoundedWork.RunAsync(name, maxMegabytes: 300, () => Preview(expression, payload));
         }
     }
 
-    private static string Save(SettingsChange change) =>
-        ExpressionChecks.Check(Budget, change)?.Detail ?? string.Concat(ExpressionChecks.GetWarnings(Budget, change));
+    private static string Save(SettingsChange change)
+    {
+        var (filter, transformation) = (change.Filter.Value, change.Transformation.Value);
+        var rejection = ExpressionChecks.CheckFilter(filter, label: null)
+            ?? ExpressionChecks.CheckTransformation(Budget, transformation, label: null);
+        return rejection?.Detail ?? string.Concat(filter is null
+            ? ExpressionWarnings.ForTransformation(Policy, Budget, transformation!, label: null)
+            : ExpressionWarnings.ForFilter(Policy, filter, label: null));
+    }
 
     private static string? Preview(string expression, byte[] payload) =>
         TransformationPreview.Apply(Budget, "", expression, payload, eventId: null).Result is { } json

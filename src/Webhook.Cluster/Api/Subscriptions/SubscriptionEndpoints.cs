@@ -77,9 +77,13 @@ internal static class SubscriptionEndpoints
 
         var onlyNew = ifNoneMatch?.Trim() == "*";
         var reply = await operations.PutAsync(caller, id, change, discard, onlyNew, context.RequestAborted);
-        return ApiResults.From(reply, stored => stored.Created
-            ? Results.Created($"{context.Request.PathBase.ToUriComponent()}/v1/subscriptions/{id}", stored.View)
-            : Results.Ok(stored.View));
+        return ApiResults.From(reply, stored =>
+        {
+            var view = ApiResults.Show(stored.View, context.User);
+            return stored.Created
+                ? Results.Created($"{context.Request.PathBase.ToUriComponent()}/v1/subscriptions/{id}", view)
+                : Results.Ok(view);
+        });
     }
 
     private static async Task<IResult> GetAsync(

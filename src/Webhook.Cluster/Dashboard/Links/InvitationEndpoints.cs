@@ -97,7 +97,7 @@ internal static class InvitationEndpoints
 
         var secret = visit.Setup?.Secret ?? WebhookSignature.GenerateSecret();
         // Lessons alone need no list, and then arrive as they do for any other customer.
-        var list = EventTypeList.Normalize(eventTypes) == EventType.Lesson ? null : EventTypeList.Normalize(eventTypes);
+        var list = EventTypeList.Parse(eventTypes) is null or [EventType.Lesson] ? null : eventTypes;
         var change = SettingsChange.None with
         {
             CallbackUrl = new Optional<string>(!string.IsNullOrWhiteSpace(url), url),
@@ -115,10 +115,6 @@ internal static class InvitationEndpoints
                 return await OpenAsync(visit);
             case { Rejection: { Reason: CommandError.Invalid } invalid }:
                 return Problem.Create(StatusCodes.Status422UnprocessableEntity, invalid.Field, invalid.Detail);
-            case { Rejection.Field: EventTypeList.Field }:
-                return Problem.Create(
-                    StatusCodes.Status422UnprocessableEntity, EventTypeList.Field,
-                    "Other event types are not available yet. Select only lessons, and add the other types later in the portal.");
             default:
                 return Unavailable;
         }

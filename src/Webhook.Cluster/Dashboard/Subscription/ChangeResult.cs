@@ -78,7 +78,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         string?[] sentences =
         [
             $"{DisplayText.Format(replayed.Queued, "event")} queued for replay.", ReplayProgress.DescribeAlreadyQueued(replayed),
-            missing, ReplayProgress.DescribeFiltered(replayed),
+            missing, ReplayProgress.DescribeFiltered(replayed), ReplayProgress.DescribeUnselected(replayed),
         ];
         return new(missing is null ? Severity.Success : Severity.Warning, string.Join(' ', sentences.OfType<string>()));
     }

@@ -14,7 +14,7 @@ internal sealed class MissedEvents(Replayer replayer, DeliveryPolicy policy, Tim
 
     /// <summary>The range to count, including expired events. Null unless the filter was changed recently.</summary>
     public ReplayRange? RangeOf(SubscriptionView view) =>
-        view is { Phase: not Phase.Cancelled, FilterResults: { ChangedAt: { } at } results } && !HasExpired(at)
+        view is { Phase: not Phase.Cancelled, FilterResults.LatestChange: { ChangedAt: { } at } results } && !HasExpired(at)
             ? new ReplayRange(LostSince(results) ?? DateTimeOffset.UnixEpoch, at, OnlyFiltered: true)
             : null;
 
@@ -57,7 +57,7 @@ internal sealed class MissedEvents(Replayer replayer, DeliveryPolicy policy, Tim
             return null;
         }
 
-        var results = saved.FilterResults!;
+        var results = saved.FilterResults!.LatestChange;
         return await TryCountAsync(saved.Id, range) switch
         {
             null => "Could not count the events that an earlier filter left out. Each expires "

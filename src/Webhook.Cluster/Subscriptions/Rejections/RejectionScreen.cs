@@ -35,8 +35,7 @@ internal sealed class RejectionScreen(IServiceProvider services) : IRejectionScr
                 return [];
             }
 
-            var list = EventTypeList.Join(view.EventTypes);
-            return subscription.Where(pair => !EventTypeList.Concerns(list, pair.Type));
+            return subscription.Where(pair => !view.Selection.Concerns(pair.Type));
         }));
         return [.. unselected.SelectMany(found => found)];
     }

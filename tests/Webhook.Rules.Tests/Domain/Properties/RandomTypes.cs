@@ -28,7 +28,9 @@ internal sealed class RandomTypes(TestSubscription subscription)
     }
 
     public void ChangeList(int number) => subscription.Do(
-        new PutSubscription(TestSubscription.Id, SettingsChange.None with { EventTypes = Lists[number % Lists.Length] }, null));
+        new PutSubscription(
+            TestSubscription.Id, SettingsChange.None with { EventTypes = Lists[number % Lists.Length], WithoutLessons = true },
+            Discard: null));
 
     public void Check()
     {
@@ -53,5 +55,5 @@ internal sealed class RandomTypes(TestSubscription subscription)
     }
 
     private static bool Selects(SubscriptionSettings? settings, string type) =>
-        (settings?.EventTypes ?? Lesson).Split(' ').Contains(type);
+        (settings?.EventTypes ?? [Lesson]).Contains(type);
 }

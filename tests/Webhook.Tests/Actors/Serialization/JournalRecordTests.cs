@@ -308,7 +308,7 @@ public sealed class JournalRecordTests
     [Fact]
     public void A_list_of_event_types_has_its_own_stored_formats()
     {
-        var settings = Settings with { EventTypes = "course.completed lesson.completed" };
+        var settings = Settings with { EventTypes = ["course.completed", "lesson.completed"] };
         object[] records =
         [
             new SubscriptionCreated(1, settings, At),
@@ -317,6 +317,29 @@ public sealed class JournalRecordTests
             new SubscriptionSnapshot(Full() with { Settings = settings }, []),
         ];
         Assert.Equal(["sc7", "ss7", "sa5", "st9"], records.Select(JournalRecords.Table.ManifestOf));
+        Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record));
+    }
+
+    [Fact]
+    public void Expressions_for_each_type_have_their_own_stored_formats()
+    {
+        var settings = Settings with
+        {
+            EventTypes = ["course.assigned", "course.completed"],
+            Expressions = new Dictionary<string, TypeExpressions>
+            {
+                ["course.assigned"] = new("user.name != 'Zoë'", null),
+                ["course.completed"] = new("user.name != 'Zoë'", "{\"a b\": `1`}"),
+            },
+        };
+        object[] records =
+        [
+            new SubscriptionCreated(1, settings, At),
+            new SettingsChanged(settings, At, IsOtherEndpoint: true),
+            new SubscriptionRecreated(settings, At),
+            new SubscriptionSnapshot(Full() with { Settings = settings }, []),
+        ];
+        Assert.Equal(["sc8", "ss8", "sa6", "st10"], records.Select(JournalRecords.Table.ManifestOf));
         Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record));
     }
 

@@ -56,20 +56,6 @@ public sealed class ReceiverGuideTests
     }
 
     [Fact]
-    public void The_expressions_for_several_types_can_be_saved_without_a_warning()
-    {
-        var code = GuideText.Section("Write expressions for several types").Code;
-        var types = SettingsChange.None with { EventTypes = "course.completed lesson.completed" };
-
-        Assert.All([code[0], code[1]], filter =>
-        {
-            var change = types with { Filter = filter.Trim(), Transformation = code[2].Trim() };
-            Assert.Null(ExpressionChecks.CheckAll(WorkMeter.TransformationBudget, "customer-1", change, stored: null));
-            Assert.Empty(string.Concat(ExpressionChecks.GetWarnings(WorkMeter.TransformationBudget, change)));
-        });
-    }
-
-    [Fact]
     public void Customers_get_each_page_without_its_part_for_operators()
     {
         Assert.Equal(GuideText.Pages, ReceiverGuide.Pages);

@@ -48,10 +48,10 @@ internal sealed partial class FilterForm
     /// <summary>Empty for no filter.</summary>
     public string Expression => Problem is not null ? "" : Kind switch
     {
-        FilterKind.Passed => Guard + PassedExpression,
-        FilterKind.MinimumScore => string.Create(CultureInfo.InvariantCulture, $"{Guard}score_percent >= `{ParseScore()}`"),
+        FilterKind.Passed => PassedExpression,
+        FilterKind.MinimumScore => string.Create(CultureInfo.InvariantCulture, $"score_percent >= `{ParseScore()}`"),
         // The default encoder escapes backticks, which would end the literal.
-        FilterKind.Lessons => $"{Guard}contains(`{JsonSerializer.Serialize(LessonIds)}`, lesson.id)",
+        FilterKind.Lessons => $"contains(`{JsonSerializer.Serialize(LessonIds)}`, lesson.id)",
         FilterKind.Expression => InvisibleCharacters.Trim(Custom),
         _ => "",
     };
@@ -64,8 +64,6 @@ internal sealed partial class FilterForm
         FilterKind.Expression => Custom,
         _ => HasList ? "None" : "None (all lessons)",
     };
-
-    private string Guard => HasList ? ExpressionRules.LessonGuard : "";
 
     [GeneratedRegex("^score_percent >= `(.+)`$")]
     private static partial Regex ScorePattern { get; }
@@ -93,8 +91,7 @@ internal sealed partial class FilterForm
     public static FilterForm Parse(string? expression, bool hasList = false)
     {
         expression ??= "";
-        var isGuarded = hasList && expression.StartsWith(ExpressionRules.LessonGuard, StringComparison.Ordinal);
-        var condition = isGuarded ? expression[ExpressionRules.LessonGuard.Length..] : expression;
+        var condition = expression;
         FilterForm[] choices =
         [
             new(),

@@ -78,12 +78,12 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
             {
                 Shown = view.TrustedCa is null ? null : string.Join("; ", view.TrustedCa.Select(ca => ca.Subject)),
             },
-            Text("Transformation", view.Transformation, change.Transformation),
-            Text("Filter", view.Filter, change.Filter) with
+            Text("Transformation", view.Selection.For(null).Transformation, change.Transformation),
+            Text("Filter", view.Selection.For(null).Filter, change.Filter) with
             {
-                Shown = FilterForm.Parse(view.Filter, view.EventTypes is not null).Summary,
+                Shown = FilterForm.Parse(view.Selection.For(null).Filter, view.EventTypes is not null).Summary,
             },
-            Text("Event types", EventTypeList.Join(view.EventTypes), change.EventTypes) with
+            Text("Event types", view.Selection.List?.ToString(), change.EventTypes) with
             {
                 Shown = view.EventTypes is null ? null : string.Join(", ", view.EventTypes),
             },

@@ -16,9 +16,8 @@ internal sealed record SuggestedTransformation(string Expression, string Field, 
     /// <summary>
     /// Suggests an expression that fills in the missing field and pipes the result into the existing transformation
     /// (<paramref name="present"/>). Returns null if no field is missing, or if the existing transformation already supplies it.
-    /// Events that cannot have the field reach the existing transformation unchanged.
     /// </summary>
-    public static SuggestedTransformation? For(EventDifference difference, string? present, string? eventTypes = null)
+    public static SuggestedTransformation? For(EventDifference difference, string? present)
     {
         if (difference.Kind is not (DifferenceKind.Missing or DifferenceKind.Empty))
         {
@@ -27,21 +26,15 @@ internal sealed record SuggestedTransformation(string Expression, string Field, 
 
         // Split into at most three parts, because a custom field's name may contain dots.
         var names = difference.Field.Split('.', 3);
-        var isLessonField = FieldUseAnalysis.IsLessonField(names[0]);
+        var isLessonField = Shape.Event.Fields!.ContainsKey(names[0]);
         // No value could stand in for a whole learner or lesson, and the structure of data is unknown.
-        if (names is ["user" or "lesson"] || !(isLessonField || names[0] == "user"))
+        if (names is ["user" or "lesson"] || !isLessonField)
         {
             return null;
         }
 
         var filler = FillerFor(difference.Field);
         var fill = Fill("@", "", names, filler);
-        if (EventTypeList.SelectsOthers(eventTypes))
-        {
-            var condition = isLessonField ? $"type == '{EventType.Lesson}'" : "user";
-            fill = $"({condition} && {fill} || @)";
-        }
-
         return present?.Contains(fill, StringComparison.Ordinal) == true
             ? null
             : new SuggestedTransformation(present is null ? fill : $"{fill} | {present}", difference.Field, filler);

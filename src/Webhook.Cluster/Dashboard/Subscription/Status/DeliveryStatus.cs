@@ -117,9 +117,7 @@ public sealed record DeliveryStatus(
 
     private static DeliveryStatus Healthy(SubscriptionView view)
     {
-        var filtered = view.FilterResults is { LeftOut: > 0 and var count }
-            ? $"The filter has left out {DisplayText.Format(count, "event")} and passed none so far."
-            : "";
+        var filtered = StatusFacts.From(view).Filter is { LeftOut: > 0 } facts ? $"{facts.DescribeLeftOut()} so far." : "";
         return view switch
         {
             { Delivered: > 0, FailingSince: not null } => new(
@@ -181,7 +179,7 @@ public sealed record DeliveryStatus(
             ProblemKind.FilterPassesNothing => entry with
             {
                 Explanation = "If that is not what you intended, correct the filter, and then replay the filtered events.",
-                Next = RetentionRules.DescribeReplayPeriod(view.FilterResults!.NothingPassedSince!.Value, policy.Retention, now),
+                Next = RetentionRules.DescribeReplayPeriod(FilterResults.NothingPassedIn(view), policy.Retention, now),
                 Remedy = Remedy.ChangeFilter,
             },
             ProblemKind.FilterFails => entry with

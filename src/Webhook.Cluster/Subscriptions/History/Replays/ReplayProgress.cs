@@ -47,6 +47,9 @@ public sealed class ReplayProgress
     /// <summary>How many events the current filter has left out.</summary>
     public int Filtered { get; set; }
 
+    /// <summary>How many events were skipped, because their type is not selected.</summary>
+    public int Unselected { get; set; }
+
     public DateTimeOffset? UncountedUntil { get; set; }
 
     public DateTimeOffset? OldestFilteredAt { get; set; }
@@ -62,6 +65,14 @@ public sealed class ReplayProgress
         0 => null,
         1 => "The current filter leaves out 1 event in this range.",
         var count => $"The current filter leaves out {count:N0} events in this range.",
+    };
+
+    /// <summary>Says how many events of unselected types a replay skipped; null if none.</summary>
+    public static string? DescribeUnselected(Replayed replayed) => replayed.Unselected switch
+    {
+        0 => null,
+        1 => "1 event in this range is skipped, because its type is not selected.",
+        var count => $"{count:N0} events in this range are skipped, because their types are not selected.",
     };
 
     /// <summary>Says what a replay left out; null if nothing expired.</summary>
@@ -82,7 +93,11 @@ public sealed class ReplayProgress
     /// <summary>Says what a replay did not queue, followed by <paramref name="more"/>; null if there is nothing to say.</summary>
     public static string? Describe(Replayed replayed, string? more)
     {
-        string?[] notes = [DescribeAlreadyQueued(replayed), DescribeExpired(replayed), DescribeFiltered(replayed), more];
+        string?[] notes =
+        [
+            DescribeAlreadyQueued(replayed), DescribeExpired(replayed), DescribeFiltered(replayed), DescribeUnselected(replayed),
+            more,
+        ];
         var detail = string.Join(' ', notes.OfType<string>());
         return detail.Length > 0 ? detail : null;
     }
@@ -133,6 +148,7 @@ public sealed class ReplayProgress
             AlreadyQueued = AlreadyQueued,
             Expired = Expired,
             Filtered = Filtered,
+            Unselected = Unselected,
             UncountedUntil = UncountedUntil,
             OldestFilteredAt = OldestFilteredAt,
             HasMore = more is not null,

@@ -31,6 +31,10 @@ public sealed record ReplayStatus(
     internal const string Stopped = "stopped";
     internal const string Interrupted = "interrupted";
 
+    /// <summary>How many events were skipped, because their type is not selected. Omitted if none were.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Unselected { get; init; }
+
     /// <summary>Why the replay has stopped, or what it has left out. Omitted if there is nothing to say.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }

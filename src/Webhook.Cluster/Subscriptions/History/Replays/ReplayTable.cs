@@ -43,8 +43,11 @@ public sealed class ReplayTable(Database database, TimeProvider clock, Confirmed
         uncounted_until bigint,
         started_at bigint NOT NULL,
         updated_at bigint NOT NULL,
+        unselected int,
         PRIMARY KEY (subscription, id)
-        """);
+        """,
+        // old data: 0.22
+        (connection, _, cancellation) => TableDefinition.AddColumnAsync(connection, Name, "unselected", "int", cancellation));
 
     /// <summary>Returns the replays of all generations, newest first.</summary>
     public async Task<List<StoredReplay>> ListAsync(string subscription, CancellationToken cancellation)

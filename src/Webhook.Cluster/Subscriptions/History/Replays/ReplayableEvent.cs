@@ -15,6 +15,9 @@ public readonly record struct ReplayPosition(long Record, long Offset, DateTimeO
     /// <summary>How many events the filter had left out when the replay read this event.</summary>
     public int Filtered { get; init; }
 
+    /// <summary>How many events of unselected types the replay had skipped when it read this event.</summary>
+    public int Unselected { get; init; }
+
     /// <summary>How many expired events the replay had counted when it read this event.</summary>
     public int Expired { get; init; }
 

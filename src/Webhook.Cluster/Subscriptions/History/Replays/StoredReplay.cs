@@ -72,6 +72,10 @@ public sealed record StoredReplay
     [Column("filtered")]
     public int Filtered { get; init; }
 
+    /// <summary>Null if version 0.22.0 wrote the row.</summary>
+    [Column("unselected")]
+    public int? Unselected { get; init; }
+
     [Column("uncounted_until")]
     public long? UncountedUntil { get; init; }
 
@@ -102,6 +106,7 @@ public sealed record StoredReplay
             AlreadyQueued = progress.AlreadyQueued,
             Expired = isFinished ? progress.Expired : position.Expired,
             Filtered = isFinished ? progress.Filtered : position.Filtered,
+            Unselected = isFinished ? progress.Unselected : position.Unselected,
             UncountedUntil = progress.UncountedUntil?.UtcTicks,
         };
     }
@@ -109,11 +114,17 @@ public sealed record StoredReplay
     internal void Restore(ReplayProgress progress)
     {
         progress.Rest = GetRange() with { Since = TimeOf(RestSince) };
-        progress.Position = new(PositionRecord, PositionOffset, TimeOf(PositionAt)) { Filtered = Filtered, Expired = Expired };
+        progress.Position = new(PositionRecord, PositionOffset, TimeOf(PositionAt))
+        {
+            Filtered = Filtered,
+            Unselected = Unselected ?? 0,
+            Expired = Expired,
+        };
         progress.Queued = Queued;
         progress.AlreadyQueued = AlreadyQueued;
         progress.ExpiredEarlier = Expired;
         progress.Filtered = Filtered;
+        progress.Unselected = Unselected ?? 0;
         progress.UncountedUntil = UncountedUntil is { } ticks ? TimeOf(ticks) : null;
     }
 
@@ -124,12 +135,14 @@ public sealed record StoredReplay
             AlreadyQueued = AlreadyQueued,
             Expired = Expired,
             Filtered = Filtered,
+            Unselected = Unselected ?? 0,
             UncountedUntil = UncountedUntil is { } ticks ? TimeOf(ticks) : null,
         };
         return new ReplayStatus(
             Id, State, TimeOf(Since), TimeOf(Until), OnlyFiltered == 1, TimeOf(StartedAt), TimeOf(UpdatedAt), Node, Queued,
             AlreadyQueued, Expired, Filtered)
         {
+            Unselected = counts.Unselected,
             Detail = ReplayProgress.Describe(counts, Reason),
             RanInBackground = InBackground == 1,
         };

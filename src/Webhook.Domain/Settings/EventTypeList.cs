@@ -77,6 +77,11 @@ public sealed class EventTypeList : ReadOnlyCollection<string>, IEquatable<Event
             return null;
         }
 
+        if (EventType.DescribeExcessLength(name) is { } tooLong)
+        {
+            return $"\"{ValueTexts.Printable(name)}\" is not the name of a type. {tooLong}.";
+        }
+
         var advice = name.Contains('*')
             ? "Wildcards are not supported, so list each type."
             : $"A name has {EventType.NameRule}, such as course.completed.";

@@ -49,6 +49,10 @@ public sealed class TypeSelectionTests
     }
 
     [Fact]
+    public void A_name_that_is_too_long_is_told_so() =>
+        Assert.Contains("too long", EventTypeList.Check(new string('a', 65))!.Detail, StringComparison.Ordinal);
+
+    [Fact]
     public void Without_expressions_no_entry_is_needed_or_stored()
     {
         Assert.Null(Check(default(TypeSelection), Types(Both)));

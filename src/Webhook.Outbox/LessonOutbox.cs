@@ -238,8 +238,18 @@ public sealed class LessonOutbox
     }
 
     /// <summary>
+    /// Like <see cref="EraseAsync"/>, but returns only the number of deleted events. Related events only cause a warning.
+    /// </summary>
+    /// <param name="email">The address in any case, also as pasted, such as <c>Ann &lt;ann@example.com&gt;</c>.</param>
+    /// <param name="id">The learner's <see cref="User.Id"/>, which is case-sensitive.</param>
+    /// <param name="cancellation">Stops deleting events.</param>
+    /// <inheritdoc cref="EraseAsync" path="/exception"/>
+    public async Task<int> EraseLearnerAsync(string? email = null, string? id = null, CancellationToken cancellation = default) =>
+        (await EraseAsync(email, id, cancellation: cancellation).ConfigureAwait(false)).Erased;
+
+    /// <summary>
     /// Deletes a learner's unsent, rejected and kept events from each registered database, for an erasure request. Give the
-    /// learner's email address, id or both.
+    /// learner's email address, id or both. With an address, the result also lists the related events that are left.
     /// </summary>
     /// <remarks>
     /// Erase the learner in the cluster afterwards, because an event that is already being sent can still reach it. The call
@@ -247,24 +257,46 @@ public sealed class LessonOutbox
     /// </remarks>
     /// <param name="email">The address in any case, also as pasted, such as <c>Ann &lt;ann@example.com&gt;</c>.</param>
     /// <param name="id">The learner's <see cref="User.Id"/>, which is case-sensitive.</param>
+    /// <param name="subscriptionId">The only subscription whose events are deleted; null for all.</param>
+    /// <param name="withMentions">
+    /// Whether to also delete the events that have the address in their <c>data</c>, even if their user is another learner.
+    /// </param>
     /// <param name="cancellation">Stops deleting events.</param>
-    /// <returns>The number of events deleted in all databases.</returns>
-    /// <exception cref="ArgumentException">Both are blank, or <paramref name="email"/> is not one address.</exception>
+    /// <exception cref="ArgumentException">The arguments do not name one learner, or the subscription id is invalid.</exception>
     /// <exception cref="InvalidOperationException">
     /// New events of the learner keep arriving, or row-level security can hide events.
     /// </exception>
-    public async Task<int> EraseLearnerAsync(string? email = null, string? id = null, CancellationToken cancellation = default)
+    public async Task<OutboxErasure> EraseAsync(
+        string? email = null, string? id = null, string? subscriptionId = null, bool withMentions = false,
+        CancellationToken cancellation = default)
     {
-        var learner = new LearnerFilter(email, id);
-        var total = 0;
-        foreach (var table in _tables)
+        var learner = new LearnerFilter(email, id) { WithMentions = withMentions };
+        if (withMentions && string.IsNullOrWhiteSpace(email))
         {
-            var erased = await table.Eraser.EraseAsync(learner, cancellation).ConfigureAwait(false);
-            OutboxLog.Erased(_logger, erased, table.DatabaseName);
-            total += erased;
+            throw new ArgumentException("Only an email address is searched for in data. Pass email.", nameof(withMentions));
         }
 
-        return total;
+        if (subscriptionId is not null && Ids.CheckSubscriptionId(subscriptionId) is { } problem)
+        {
+            throw new ArgumentException(problem, nameof(subscriptionId));
+        }
+
+        var total = 0;
+        var related = new List<RelatedOutboxEvent>();
+        foreach (var table in _tables)
+        {
+            var result = await table.Eraser.EraseAsync(learner, subscriptionId, cancellation).ConfigureAwait(false);
+            OutboxLog.Erased(_logger, result.Erased, table.DatabaseName);
+            if (result.Related.Count > 0)
+            {
+                OutboxLog.RelatedLeft(_logger, result.Related.Count, table.DatabaseName);
+            }
+
+            total += result.Erased;
+            related.AddRange(result.Related);
+        }
+
+        return new OutboxErasure(total, related);
     }
 
     /// <summary>

@@ -181,6 +181,12 @@ internal static partial class OutboxLog
     [LoggerMessage(LogLevel.Information, "Erased {Count} events of a learner in {Database}")]
     public static partial void Erased(ILogger logger, int count, string? database);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The erasure left {Count} related events in {Database}, which may be another learner's. EraseAsync returns "
+            + "them, and has the options to erase them")]
+    public static partial void RelatedLeft(ILogger logger, int count, string? database);
+
     [LoggerMessage(LogLevel.Information, "The outbox in {Database} is checking for lost events again")]
     public static partial void Detecting(ILogger logger, string? database);
 

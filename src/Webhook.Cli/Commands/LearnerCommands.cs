@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using static Webhook.Cli.JsonText;
 
 namespace Webhook.Cli;
@@ -15,25 +16,29 @@ internal static class LearnerCommands
         var dryRun = new Option<bool>("--dry-run") { Description = "List what would be erased, without erasing it" };
         var subscription = new Option<string?>("--subscription")
         {
-            Description = "Search and erase only in this subscription, which is much faster. 'database recover --erase' and "
-                + "'outbox erase' still cover every customer",
+            Description = "Search and erase only in this subscription, which is much faster. 'database recover --erase' "
+                + "still covers every customer",
         };
-        var erase = new Command("erase", "Erase all of a learner's data, even queued and parked events, and list them")
+        var erase = new Command(
+            "erase",
+            "Erase all of a learner's data, even queued and parked events, and list them. Exit code: 0 done, 1 run it again, "
+                + "3 done, but related events are left")
         {
             subscription,
             dryRun,
             Confirmation.Yes,
         };
-        learner.AddTo(erase);
+        learner.AddToErasure(erase);
         var find = LearnerFindCommand.Create();
-        erase.SetAction(parsed =>
+        erase.SetAction(async parsed =>
         {
             var (email, id) = learner.Read(parsed);
             var only = parsed.GetValue(subscription);
             var place = only is null ? "" : $" in {TerminalText.Escape(only)}";
             var (isComplete, count) = (true, 0);
             var listed = new HashSet<(string Subscription, EventKey Event)>();
-            return ApiConnection.RunAsync(
+            var related = new List<RelatedEvent>();
+            var code = await ApiConnection.RunAsync(
                 parsed,
                 async api =>
                 {
@@ -41,7 +46,8 @@ internal static class LearnerCommands
                     {
                         Confirmation.Ask(
                             parsed,
-                            $"This permanently deletes all of the learner's events{place}, including queued and parked events.");
+                            $"This permanently deletes all of the learner's events{place}, including queued and parked events."
+                                + learner.WarnOfMentions(parsed));
                     }
 
                     // Each request is time-limited, and returns a cursor for the next request.
@@ -49,7 +55,17 @@ internal static class LearnerCommands
                     do
                     {
                         var page = await api.PostAsync(
-                            "/v1/erasures", new { email, id, subscription = only, dry_run = parsed.GetValue(dryRun), after });
+                            "/v1/erasures",
+                            new
+                            {
+                                email,
+                                id,
+                                subscription = only,
+                                dry_run = parsed.GetValue(dryRun),
+                                with_mentions = learner.HasMentions(parsed) ? true : (bool?)null,
+                                after,
+                            });
+                        related.AddRange(RelatedOutput.Read(page));
                         Print(page);
                         isComplete &= page.GetProperty("unanswered").GetArrayLength() == 0;
                         after = page.GetProperty("next").GetString();
@@ -59,7 +75,7 @@ internal static class LearnerCommands
                     if (!ApiConnection.PrintsJson(parsed))
                     {
                         Console.WriteLine(
-                            count == 0 ? $"No data was found for this learner{place}."
+                            count == 0 && related.Count == 0 ? $"No data was found for this learner{place}."
                             : parsed.GetValue(dryRun)
                                 ? $"{ConsoleOutput.Events(count, "would", "would")} be erased. Nothing was changed."
                             : $"{ConsoleOutput.Events(count, "was", "were")} erased.");
@@ -73,6 +89,14 @@ internal static class LearnerCommands
                 },
                 Print,
                 _ => isComplete);
+
+            // Also after an error, because the next run cannot find these by the events that are now erased.
+            if (!ApiConnection.PrintsJson(parsed))
+            {
+                RelatedOutput.Print(RelatedOutput.Describe(related.DistinctBy(e => e.Key)));
+            }
+
+            return code == 0 && related.Count > 0 && !parsed.GetValue(dryRun) ? RelatedOutput.ExitCode : code;
 
             void Print(JsonElement page)
             {

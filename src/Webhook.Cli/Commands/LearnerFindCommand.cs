@@ -10,7 +10,7 @@ namespace Webhook.Cli;
 /// <summary>The <c>learner find</c> command.</summary>
 internal static class LearnerFindCommand
 {
-    private static readonly JsonSerializerOptions Api = new()
+    public static readonly JsonSerializerOptions Api = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
@@ -108,6 +108,12 @@ internal static class LearnerFindCommand
         if (found.Omitted > 0)
         {
             Note($"Only the newest {found.Events.Count} are shown. Raise --limit, or set --until.");
+        }
+
+        RelatedOutput.Print(RelatedOutput.Describe(found.Related));
+        if (found.RelatedOmitted > 0)
+        {
+            Note($"Only the newest {found.Related.Count} related events are shown. Raise --limit, or set --until.");
         }
 
         if (found.Unanswered.Count > 0)

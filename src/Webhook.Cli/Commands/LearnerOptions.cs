@@ -5,6 +5,8 @@ namespace Webhook.Cli;
 /// <summary>Names the learner for <c>find</c> and <c>erase</c>, so that the same text selects the same events.</summary>
 internal sealed class LearnerOptions
 {
+    public const string WithMentionsName = "--with-mentions";
+
     private readonly Argument<string?> _learner = new("learner")
     {
         Description = "The learner's email address. Text without an @ is taken as the learner's id",
@@ -13,6 +15,33 @@ internal sealed class LearnerOptions
 
     private readonly Option<string?> _email = new("--email") { Description = "The learner's email address" };
     private readonly Option<string?> _id = new("--id") { Description = "The learner's id (user.id in events), even with an @" };
+
+    private readonly Option<bool> _withMentions = new(WithMentionsName)
+    {
+        Description = "Also erase the events that have the email address in their data, even if their user is another learner",
+    };
+
+    /// <summary>Also adds the option that only erasures have.</summary>
+    public void AddToErasure(Command command)
+    {
+        AddTo(command);
+        command.Options.Insert(2, _withMentions);
+        command.Validators.Add(result =>
+        {
+            var hasEmail = !string.IsNullOrWhiteSpace(result.GetValue(_email))
+                || result.GetValue(_learner)?.Contains('@') == true;
+            if (result.GetValue(_withMentions) && !hasEmail)
+            {
+                result.AddError($"{WithMentionsName} needs an email address, because ids are not searched for in data.");
+            }
+        });
+    }
+
+    public bool HasMentions(ParseResult parsed) => parsed.GetValue(_withMentions);
+
+    /// <summary>The sentence that a confirmation needs for <see cref="WithMentionsName"/>, with a leading space.</summary>
+    public string WarnOfMentions(ParseResult parsed) =>
+        HasMentions(parsed) ? " It also deletes other learners' events that have the address in their data." : "";
 
     public void AddTo(Command command)
     {

@@ -3,6 +3,7 @@ using System.Data.Common;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Outbox;
 using Webhook.Persistence;
@@ -101,25 +102,69 @@ internal static class OutboxCommands
     private static Command CreateErase()
     {
         var learner = new LearnerOptions();
-        var erase = new Command("erase", "Erase a learner's events in your service's database. Run 'learner erase' afterwards")
+        var subscription = new Option<string?>("--subscription")
         {
-            OutboxConnection.Option, Confirmation.Yes,
+            Description = "Erase only this subscription's events, because other customers' learners may have the same id",
+            HelpName = "id",
         };
-        learner.AddTo(erase);
-        erase.SetAction(parsed => ReportErrorsAsync(async () =>
+        var erase = new Command(
+            "erase",
+            "Erase a learner's events in your service's database. Run 'learner erase' afterwards. Exit code: 0 done, 1 run it "
+                + "again, 3 done, but related events are left")
         {
-            var table = OutboxConnection.From(parsed).CreateTable(TimeSpan.Zero, new StandardErrorLogger("Warning"));
-            var outbox = new LessonOutbox([table], logger: null);
-            var (email, id) = learner.Read(parsed);
-            Confirmation.Ask(parsed, "This permanently deletes the learner's events from the outbox, including unsent events.");
-            var count = await outbox.EraseLearnerAsync(email, id);
-            Print(parsed, "Erased", count, "from the outbox.");
-            if (count == 0 && email is not null)
+            OutboxConnection.Option, subscription, Confirmation.Yes,
+        };
+        learner.AddToErasure(erase);
+        erase.SetAction(async parsed =>
+        {
+            var hasRelated = false;
+            var code = await ReportErrorsAsync(async () =>
             {
-                Console.Error.WriteLine("No event has this email address. If your payloads omit user.email, erase by --id.");
-            }
-        }));
+                var result = await EraseAsync(parsed, learner, parsed.GetValue(subscription));
+                hasRelated = result.Related.Count > 0;
+            });
+            return hasRelated ? RelatedOutput.ExitCode : code;
+        });
         return erase;
+    }
+
+    private static async Task<OutboxErasure> EraseAsync(ParseResult parsed, LearnerOptions learner, string? subscription)
+    {
+        CheckSubscriptions(subscription is null ? [] : [subscription]);
+        var table = OutboxConnection.From(parsed).CreateTable(TimeSpan.Zero, new StandardErrorLogger("Warning"));
+        var outbox = new LessonOutbox([table], logger: null);
+        var (email, id) = learner.Read(parsed);
+        var place = subscription is null ? "" : $" for {subscription}";
+        Confirmation.Ask(
+            parsed,
+            $"This permanently deletes the learner's events{place} from the outbox, including unsent events."
+                + learner.WarnOfMentions(parsed));
+        var result = await outbox.EraseAsync(email, id, subscription, learner.HasMentions(parsed));
+        if (ApiConnection.PrintsJson(parsed))
+        {
+            var related = result.Related.Select(e => new JsonObject
+            {
+                ["subscription"] = e.SubscriptionId,
+                ["event_id"] = e.EventId,
+                ["relation"] = RelatedEvent.RelationOf(e.UserId),
+                ["user_id"] = e.UserId,
+            });
+            var json = new JsonObject { ["erased"] = result.Erased, ["related"] = new JsonArray([.. related]) };
+            Console.WriteLine(json.ToJsonString());
+        }
+        else
+        {
+            Print(parsed, "Erased", result.Erased, $"from the outbox{place}.");
+            var related = result.Related.Select(e => (e.SubscriptionId, e.EventId, e.UserId));
+            RelatedOutput.Print(RelatedOutput.Describe(related, "run 'outbox erase'"));
+        }
+
+        if (result.Erased == 0 && email is not null)
+        {
+            Console.Error.WriteLine("No event has this address in user.email. If your payloads omit that field, erase by --id.");
+        }
+
+        return result;
     }
 
     private static void Print(ParseResult parsed, string verb, int count, string rest) => Console.WriteLine(

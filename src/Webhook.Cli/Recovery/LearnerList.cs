@@ -24,6 +24,9 @@ internal static partial class LearnerList
     [GeneratedRegex("@|e-?mail", RegexOptions.IgnoreCase)]
     private static partial Regex EmailCell { get; }
 
+    [GeneratedRegex($"(?<![^\\s,;\"]){LearnerOptions.WithMentionsName}(?![^\\s,;\"])", RegexOptions.IgnoreCase)]
+    private static partial Regex WithMentions { get; }
+
     /// <exception cref="RecoveryException">A line is ambiguous. The message does not quote it.</exception>
     public static List<ListedLearner> Parse(string text)
     {
@@ -37,8 +40,13 @@ internal static partial class LearnerList
         foreach (var (number, line, cells) in lines.Skip(headings.Count))
         {
             var isRow = hasEmailHeading || (hasEmailColumn && line.AsSpan().ContainsAny(',', ';', '\t'));
-            var key = ParseLine(number, line, cells, isRow);
-            var words = cells.SelectMany(cell => cell.Split());
+            var key = ParseLine(number, line, cells, isRow) with { WithMentions = WithMentions.IsMatch(line) };
+            if (key is { WithMentions: true, Email: null })
+            {
+                throw new RecoveryException($"--erase, line {number}: {LearnerOptions.WithMentionsName} needs an email address.");
+            }
+
+            var words = cells.SelectMany(cell => cell.Split()).Where(word => word.Length > 0 && !WithMentions.IsMatch(word));
             learners.Add(new ListedLearner(number, key, key.Email is not null && words.Any(word => !word.Contains('@'))));
         }
 

@@ -16,6 +16,7 @@ internal static class LearnerEndpoints
     private const string Id = "id";
     private const string Subscription = "subscription";
     private const string DryRun = "dry_run";
+    private const string WithMentions = "with_mentions";
     private const string After = "after";
     private const string Since = "since";
     private const string Until = "until";
@@ -28,7 +29,8 @@ internal static class LearnerEndpoints
             .WithSummary("Find a learner's events")
             .WithDescription(
                 "Lists a learner's events by email address or id, including rejected and dropped events. With `subscription`, "
-                    + "searches only that subscription, which is much faster. "
+                    + "searches only that subscription, which is much faster. A search by email address also lists `related` "
+                    + "events, which an erasure would leave. "
                     + "Repeat the request with `next` as `after` until `next` is null. A page can repeat an event.")
             .Accepts<LearnerSearchBody>("application/json").Produces<LearnerEvents>()
             .ProducesProblem(StatusCodes.Status404NotFound)
@@ -39,8 +41,10 @@ internal static class LearnerEndpoints
             .WithDescription(
                 "Erases all of a learner's events, including queued events, by email address or id. With `dry_run`, only lists "
                     + "them. With `subscription`, the learner's events in other subscriptions are neither searched nor erased. "
+                    + "An erasure by email address leaves the `related` events, and says how to erase each. "
                     + "Repeat the request with `next` as `after` until `next` is null. A page can repeat an event.")
             .Accepts<ErasureBody>("application/json").Produces<Erasure>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
@@ -75,7 +79,7 @@ internal static class LearnerEndpoints
 
     private static async Task<IResult> EraseAsync(HttpContext context, Caller caller, ClusterOperations cluster)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, Subscription, DryRun, After);
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, Subscription, DryRun, WithMentions, After);
         if (problem is not null)
         {
             return problem;
@@ -86,6 +90,17 @@ internal static class LearnerEndpoints
             return invalid;
         }
 
+        if (!JsonBody.TryReadFlag(body, WithMentions, out var withMentions))
+        {
+            return Problem.Invalid(WithMentions, "Expected true or false.");
+        }
+
+        if (withMentions && learner.Email is null)
+        {
+            return Problem.Invalid(WithMentions, "Only an email address is searched for in data. Pass email, or omit this.");
+        }
+
+        learner = learner with { WithMentions = withMentions };
         return JsonBody.TryReadFlag(body, DryRun, out var isDryRun)
             ? ApiResults.From(
                 await cluster.EraseLearnerAsync(caller, learner, subscription, position, isDryRun, context.RequestAborted))
@@ -152,6 +167,10 @@ internal static class LearnerEndpoints
     /// <param name="DryRun">Lists the matching events without erasing them.</param>
     /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
     /// <param name="Subscription">Searches and erases only in this subscription.</param>
+    /// <param name="WithMentions">
+    /// Also erases the events that have the email address in their <c>data</c>, even if their <c>user</c> is another learner.
+    /// </param>
     private sealed record ErasureBody(
-        string? Email = null, string? Id = null, bool? DryRun = null, string? After = null, string? Subscription = null);
+        string? Email = null, string? Id = null, bool? DryRun = null, string? After = null, string? Subscription = null,
+        bool? WithMentions = null);
 }

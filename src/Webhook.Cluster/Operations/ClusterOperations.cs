@@ -64,6 +64,8 @@ internal sealed class ClusterOperations(
             done => operation with
             {
                 Detail = $"events: {done.Events.Count}, subscriptions: {done.Events.DistinctBy(e => e.Subscription).Count()}"
+                    + (learner.WithMentions ? ", with mentions" : "")
+                    + (done.Related.Count == 0 ? "" : $", related events left: {done.Related.Count}")
                     + (subscriptionId is null ? "" : $", searched only {subscriptionId}"),
             });
     }

@@ -26,13 +26,35 @@ public sealed class LearnerFilter
         }
     }
 
-    /// <summary>Whether the payload's <c>user</c> is this learner. The payload may be invalid or truncated.</summary>
+    /// <summary>Whether the payloads that have the email address in their <c>data</c> match too.</summary>
+    public bool WithMentions { get; init; }
+
+    /// <summary>Returns a payload's <c>user.id</c> if it has no email address; otherwise null.</summary>
+    public static string? ReadIdWithoutAddress(ReadOnlyMemory<byte> payload) => ReadUser(payload) is (null, var id) ? id : null;
+
+    /// <summary>Whether an erasure of this learner deletes the payload, which may be invalid or truncated.</summary>
     public bool Matches(ReadOnlyMemory<byte> payload)
+    {
+        var (email, id) = ReadUser(payload);
+        return IsOwn(email) || (_id is not null && _id == id) || (WithMentions && IsMentionedIn(payload));
+    }
+
+    /// <summary>Whether a string in the payload's <c>data</c> has the email address, other than in a longer address.</summary>
+    public bool IsMentionedIn(ReadOnlyMemory<byte> payload) =>
+        _email is not null && LenientFields.ReadDataTexts(payload).Exists(text => AddressMentions.IsIn(text, _email));
+
+    /// <summary>Returns a payload's <c>user.id</c> if it has this learner's email address; otherwise null.</summary>
+    public string? ReadIdWithAddress(ReadOnlyMemory<byte> payload) =>
+        ReadUser(payload) is var (email, id) && IsOwn(email) ? id : null;
+
+    private static (string? Email, string? Id) ReadUser(ReadOnlyMemory<byte> payload)
     {
         // The whole payload is read, because the learner's fields may follow a huge value.
         var (email, id) = LenientFields.Read(payload, "user"u8, "email"u8, "id"u8, maxBytes: int.MaxValue);
-        return (_email is not null && AddressSpelling.AreSame(_email, Trim(email) ?? "")) || (_id is not null && _id == Trim(id));
+        return (Trim(email), Trim(id));
     }
+
+    private bool IsOwn(string? email) => _email is not null && email is not null && AddressSpelling.AreSame(_email, email);
 
     private static string? Trim(string? text) => PastedText.Trim(text ?? "") is { Length: > 0 } trimmed ? trimmed : null;
 }

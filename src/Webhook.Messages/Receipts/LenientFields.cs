@@ -104,6 +104,19 @@ internal static partial class LenientFields
     private static ReadOnlyMemory<byte> Decode(ReadOnlyMemory<byte> payload) =>
         PayloadText.TryDecode(payload, out var decoded) is null ? PayloadText.MaskInfinity(decoded) : payload;
 
+    /// <inheritdoc cref="AddressMentions.ListTexts" path="/summary"/>
+    public static List<string> ReadDataTexts(ReadOnlyMemory<byte> payload)
+    {
+        try
+        {
+            return AddressMentions.ListTexts(Open(payload));
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return [];
+        }
+    }
+
     private static Utf8JsonReader Open(ReadOnlyMemory<byte> payload)
     {
         var reader = new Utf8JsonReader(Decode(payload).Span, Lenient);

@@ -13,6 +13,8 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
 {
     private const int MaxPasses = 10;
 
+    private const int SubscriptionsPerScan = 500;
+
     private const string MySqlUnknownTable = "42S02";
 
     private const string Outbox = "lesson_outbox";
@@ -22,8 +24,8 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
     /// <summary>A receipt's time is from before its commit, and the database's clock can be set back.</summary>
     private static readonly TimeSpan ReceiptMargin = TimeSpan.FromMinutes(1);
 
-    /// <summary>Returns the number of deleted events. A kept event and its resent copy count once.</summary>
-    public async Task<int> EraseAsync(LearnerFilter learner, CancellationToken cancellation)
+    /// <summary>Erases the learner in one subscription, or in all. A kept event and its resent copy count once.</summary>
+    public async Task<OutboxErasure> EraseAsync(LearnerFilter learner, string? subscriptionId, CancellationToken cancellation)
     {
         await database.RequireAllRowsAsync(cancellation).ConfigureAwait(false);
 
@@ -33,30 +35,69 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
 
         // Receipts and resends copy rows between the tables meanwhile, so only a pass that finds nothing proves success.
         var erased = new HashSet<long>();
+        var related = new HashSet<RelatedOutboxEvent>();
+        var knownIds = new HashSet<(string Subscription, string UserId)>();
         for (var pass = 0; pass < MaxPasses; pass++)
         {
-            var found = await EraseFromAsync(Outbox, AllRows, learner, cancellation).ConfigureAwait(false);
+            var found = await FindAsync(Outbox, AllRows).ConfigureAwait(false);
             if (hasKept)
             {
+                var rowIds = erased.Concat(found.Select(row => row.Id));
                 var conditions = pass == 0
                     ? [AllRows]
-                    : await SelectChangedKeptRowsAsync(since, erased.Concat(found), cancellation).ConfigureAwait(false);
+                    : await SelectChangedKeptRowsAsync(since, rowIds, cancellation).ConfigureAwait(false);
                 foreach (var condition in conditions)
                 {
-                    found.AddRange(await EraseFromAsync(Kept, condition, learner, cancellation).ConfigureAwait(false));
+                    found.AddRange(await FindAsync(Kept, condition).ConfigureAwait(false));
                 }
             }
 
             if (found.Count == 0)
             {
-                return erased.Count;
+                return new OutboxErasure(erased.Count, [.. related]);
             }
 
-            erased.UnionWith(found);
+            // This precedes the deletion, so that an erasure that fails here can be repeated with the same result.
+            var newIds = found.Where(row => row.UserId is not null).Select(row => (row.Subscription, row.UserId!))
+                .Except(knownIds).ToHashSet();
+            related.UnionWith(await FindByUserIdAsync(hasKept ? [Outbox, Kept] : [Outbox], learner, newIds, cancellation)
+                .ConfigureAwait(false));
+            knownIds.UnionWith(newIds);
+            foreach (var row in found)
+            {
+                await DeleteAsync(row, cancellation).ConfigureAwait(false);
+                erased.Add(row.Id);
+            }
         }
 
         throw new InvalidOperationException(
             $"New events of this learner keep arriving in {database.Name}. Stop adding them, then erase the learner again.");
+
+        // Returns the learner's rows, and notes the mentions.
+        async Task<List<LearnerRow>> FindAsync(string table, string condition)
+        {
+            var found = new List<LearnerRow>();
+            await ReadAsync(table, condition, [], Check, cancellation).ConfigureAwait(false);
+            return found;
+
+            void Check(StoredRow row)
+            {
+                if (subscriptionId is not null && row.SubscriptionId != subscriptionId)
+                {
+                    return;
+                }
+
+                if (learner.Matches(row.Payload))
+                {
+                    var start = row.Payload[..Math.Min(row.Payload.Length, OutboxTable.MaxPayloadBytes)].ToArray();
+                    found.Add(new LearnerRow(table, row.Id, row.SubscriptionId, learner.ReadIdWithAddress(row.Payload), start));
+                }
+                else if (learner.IsMentionedIn(row.Payload))
+                {
+                    related.Add(new RelatedOutboxEvent(row.SubscriptionId, row.EventId, UserId: null));
+                }
+            }
+        }
     }
 
     /// <summary>Other instances may keep events even if this one does not, and the reverse.</summary>
@@ -96,36 +137,68 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
         return [.. batches.Select(ids => $"id IN ({string.Join(',', ids)})"), "id < 0"];
     }
 
-    /// <summary>Returns the ids of the rows that matched.</summary>
-    private async Task<List<long>> EraseFromAsync(
-        string table, string condition, LearnerFilter learner, CancellationToken cancellation)
+    /// <summary>Finds the events that have no address and one of the user ids. Reads only those subscriptions' rows.</summary>
+    private async Task<List<RelatedOutboxEvent>> FindByUserIdAsync(
+        string[] tables, LearnerFilter learner, HashSet<(string Subscription, string UserId)> ids, CancellationToken cancellation)
     {
-        var found = new List<long>();
-        var after = long.MinValue;
-        while (await database.ReadAsync(
-                _ => $"SELECT id, payload FROM {table} WHERE id > @after AND {condition} "
-                    + $"ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
-                [("after", after)],
-                row => (
-                    Id: row.GetInt64(0),
-                    Match: row.GetFieldValue<byte[]>(1) is var payload && learner.Matches(payload)
-                        ? payload[..Math.Min(payload.Length, OutboxTable.MaxPayloadBytes)]
-                        : null),
-                cancellation).ConfigureAwait(false) is { Count: > 0 } batch)
+        var related = new List<RelatedOutboxEvent>();
+        foreach (var subscriptions in ids.Select(id => id.Subscription).Distinct().Chunk(SubscriptionsPerScan))
         {
-            foreach (var (id, payload) in batch.Where(row => row.Match is not null))
+            List<(string Name, object? Value)> names = [.. subscriptions.Select((id, index) => ($"s{index}", (object?)id))];
+            var condition = $"subscription_id IN ({string.Join(", ", names.Select(name => $"@{name.Name}"))})";
+            foreach (var table in tables)
             {
-                // One row per transaction cannot deadlock with the dispatcher. The payload is compared because another event
-                // can take the id after the id sequence was reset.
-                await database.WriteAsync(
-                    sql => $"DELETE FROM {table} WHERE id = @id AND {sql.TruncatedPayload} = @payload",
-                    [("id", id), ("payload", payload)], cancellation).ConfigureAwait(false);
-                found.Add(id);
+                await ReadAsync(table, condition, names, Check, cancellation).ConfigureAwait(false);
             }
-
-            after = batch[^1].Id;
         }
 
-        return found;
+        return related;
+
+        void Check(StoredRow row)
+        {
+            if (LearnerFilter.ReadIdWithoutAddress(row.Payload) is { } userId
+                && ids.Contains((row.SubscriptionId, userId))
+                && !learner.Matches(row.Payload)
+                && !learner.IsMentionedIn(row.Payload))
+            {
+                related.Add(new RelatedOutboxEvent(row.SubscriptionId, row.EventId, userId));
+            }
+        }
     }
+
+    /// <summary>Passes each row to <paramref name="check"/> as it arrives, because a batch of payloads can be huge.</summary>
+    private async Task ReadAsync(
+        string table, string condition, List<(string Name, object? Value)> parameters, Action<StoredRow> check,
+        CancellationToken cancellation)
+    {
+        var after = long.MinValue;
+        while (await database.ReadAsync(
+                _ => $"SELECT id, subscription_id, event_id, payload FROM {table} WHERE id > @after AND {condition} "
+                    + $"ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
+                [("after", after), .. parameters],
+                reader =>
+                {
+                    var row = new StoredRow(
+                        reader.GetInt64(0), reader.GetString(1), reader.GetString(2), reader.GetFieldValue<byte[]>(3));
+                    check(row);
+                    return row.Id;
+                },
+                cancellation).ConfigureAwait(false) is [.., var last])
+        {
+            after = last;
+        }
+    }
+
+    /// <summary>
+    /// One row per transaction cannot deadlock with the dispatcher. The payload is compared because another event can take the
+    /// id after the id sequence was reset.
+    /// </summary>
+    private Task DeleteAsync(LearnerRow row, CancellationToken cancellation) => database.WriteAsync(
+        sql => $"DELETE FROM {row.Table} WHERE id = @id AND {sql.TruncatedPayload} = @payload",
+        [("id", row.Id), ("payload", row.TruncatedPayload)], cancellation);
+
+    private sealed record StoredRow(long Id, string SubscriptionId, string EventId, ReadOnlyMemory<byte> Payload);
+
+    /// <summary>A row to delete. It has a user id only if it has the learner's email address.</summary>
+    private sealed record LearnerRow(string Table, long Id, string Subscription, string? UserId, byte[] TruncatedPayload);
 }

@@ -160,7 +160,7 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
         var hasMoved = false;
         var eraser = new OutboxTable(database.Connect, Keep, OpenAsync).Eraser;
 
-        Assert.Equal(4, await eraser.EraseAsync(new LearnerFilter(null, Id), default));
+        Assert.Equal(4, (await eraser.EraseAsync(new LearnerFilter(null, Id), subscriptionId: null, default)).Erased);
 
         // No outbox writes a row like this one. It only shows which rows were read.
         Assert.Equal(["old"], await SubscriptionsInAsync(database, "lesson_outbox_kept"));
@@ -182,6 +182,39 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
 
             await connection.OpenAsync(cancellation);
         }
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Related_events_of_both_tables_are_listed_and_stay_until_they_are_erased_as_advised(string kind)
+    {
+        var database = await databases.NewAsync(kind, Keep);
+        var (outbox, table) = (new LessonOutbox(database.Connect), new OutboxTable(database.Connect, Keep));
+        var withoutAddress = Ann with { Email = "" };
+        await database.CommitEventsAsync(
+            outbox, Review("a", "kept-same-id", withoutAddress), Review("b", "kept-mention", null, "ann@example.com"),
+            Review("a", "own", Ann, "ann@example.com"));
+        await table.RemoveAsync((await table.ReadAsync(PollRange.Beginning, [], default)).Select(ReceiptOf), default);
+        await database.CommitEventsAsync(
+            outbox, Review("a", "same-id", withoutAddress), Review("a", "mention", Others[0], "Ask ANN@example.com."),
+            Review("A", "other-customer", withoutAddress), Review("a", "longer-address", null, "joann@example.com"));
+
+        var result = await outbox.EraseAsync("ann@example.com");
+
+        Assert.Equal(1, result.Erased);
+        Assert.Equal(
+            [new("b", "kept-mention", null), new("a", "kept-same-id", Id), new("a", "mention", null), new("a", "same-id", Id)],
+            result.Related.OrderBy(e => e.EventId).ToList<RelatedOutboxEvent>());
+        result = await outbox.EraseAsync("ann@example.com", withMentions: true);
+        Assert.Equal((2, 0), (result.Erased, result.Related.Count));
+        Assert.Equal(2, (await outbox.EraseAsync(id: Id, subscriptionId: "a")).Erased);
+        Assert.Empty(await database.KeptIdsAsync());
+        Assert.Equal(["A", "a"], await SubscriptionsInAsync(database, "lesson_outbox"));
+        await Assert.ThrowsAsync<ArgumentException>("withMentions", () => outbox.EraseAsync(id: Id, withMentions: true));
+        await Assert.ThrowsAsync<ArgumentException>("subscriptionId", () => outbox.EraseAsync(id: Id, subscriptionId: ""));
+
+        static RenderedEvent Review(string subscription, string eventId, User? user, string? note = null) =>
+            TypedEvent.Create(subscription, eventId, "review.due", DateTimeOffset.UtcNow, user, new { note });
     }
 
     [Fact]

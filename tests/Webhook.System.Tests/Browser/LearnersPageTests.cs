@@ -10,6 +10,27 @@ namespace Webhook.Tests.Browser;
 public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     [Fact]
+    public async Task Related_events_have_their_own_list_that_says_how_to_erase_them()
+    {
+        var ida = new User("related-7", "Ida Berg", "ida@related.example.com");
+        await Customers.CreateAsync("learners-related", Endpoint.Url);
+        await Customers.SendAsync("learners-related", "own", ida);
+        await Customers.SendAsync("learners-related", "no-address", ida with { Email = "" });
+        await Window.SignInAsync(DashboardCluster.SupportKey);
+        await Window.GoAsync("/learners");
+
+        await SearchAsync(ida.Email!);
+
+        await Window.SaysAsync("1 event, 1 related event");
+        await Window.SaysAsync("--subscription");
+        await Expect(Window.Page.Locator(".related-events tbody tr")).ToContainTextAsync("ID related-7");
+        await Window.ShootAsync("learners-related");
+        await Window.AssertAccessibleAsync();
+        await Window.By(AriaRole.Link, "no-address").ClickAsync();
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("Ida Berg");
+    }
+
+    [Fact]
     public async Task Support_finds_a_parked_and_a_rejected_result_by_an_address_that_no_URL_contains()
     {
         var ines = new User("learners-7", "Ines Okafor", "ines@learners.example.com");

@@ -76,6 +76,27 @@ public sealed class RepeatedChangesTests : IAsyncLifetime, IDisposable
         Assert.Equal(["later", "rejected"], await FindLearnerAsync());
     }
 
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task An_erasure_is_repeated_with_mentions_only_if_it_had_the_option(bool withMentions, int left)
+    {
+        const string Email = "ida@example.com";
+        await _node.OkAsync(HttpMethod.Put, Path, """{"event_types":["lesson.completed","review.due"]}""");
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        var review = new { type = "review.due", timestamp = "2026-03-01T09:30:00Z", data = new { reviewer = Email } };
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/events", JsonSerializer.Serialize(review), "mention");
+        await DisconnectStandbyAsync();
+        await _node.OkAsync(
+            HttpMethod.Post, "/v1/erasures", JsonSerializer.Serialize(new { email = Email, with_mentions = withMentions }));
+
+        await FailOverAsync();
+
+        var found = await _node.OkAsync(HttpMethod.Post, "/v1/learners/search", JsonSerializer.Serialize(new { email = Email }));
+        Assert.Equal(left, found.GetProperty("related").GetArrayLength());
+        Assert.Equal(left, (await _node.GetAsync(Path)).GetProperty("undelivered").GetInt32());
+    }
+
     [Fact]
     public async Task A_revocation_is_repeated_and_the_replacement_link_keeps_working()
     {

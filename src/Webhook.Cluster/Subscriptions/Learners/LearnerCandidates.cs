@@ -30,7 +30,7 @@ internal sealed class LearnerCandidates
         _emails = SearchValues.Create([.. _byEmail.Select(group => group.Key)], StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>Adds the learners whom a record has in a payload, as a hash or in an endpoint's response.</summary>
+    /// <summary>Adds the learners whom a record has as a user, a mention or a hash, or in an endpoint's response.</summary>
     public void Collect(SubscriptionEvent record, HashSet<LearnerKey> found)
     {
         if (_all.Count == 0)
@@ -93,6 +93,11 @@ internal sealed class LearnerCandidates
             {
                 found.Add(records.Learner);
             }
+        }
+
+        foreach (var text in AddressMentions.ListTextsInCanonical(payload.Span).Where(HasEmail))
+        {
+            found.UnionWith(_all.Select(records => records.Learner).Where(learner => learner.IsMentioned(text)));
         }
     }
 

@@ -20,15 +20,19 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// <remarks>
 /// A call searches for half of its time limit, and waits for deletions during the rest. It then returns a cursor, from which the
 /// next call resumes searching or waiting. After <c>maxWaits</c> calls have waited for one subscription's deletion, that
-/// subscription is reported as unanswered.
+/// subscription is reported as unanswered. Only the learner's payloads lead to related events, so a call that runs out of time
+/// while it searches for those erases nothing in that subscription.
 /// </remarks>
 internal sealed class LearnerErasure(
-    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, ActorSystem system,
-    SubscriptionClient client, Database database, RecentErasures recent, RepairBarrier repair, TimeSpan? timeLimit = null,
-    int maxWaits = 15)
+    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RelatedSearch relatedSearch,
+    RejectionTable rejections, ActorSystem system, SubscriptionClient client, Database database, RecentErasures recent,
+    RepairBarrier repair, MemberVersions versions, TimeSpan? timeLimit = null, int maxWaits = 15)
 {
     /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int EraseBatchSize = 1_000;
+
+    // compat: 0.22
+    private static readonly Version FirstWithMentions = new(0, 23, 0);
 
     private static readonly TimeSpan MinDeletionTimeout = TimeSpan.FromSeconds(1);
 
@@ -64,6 +68,12 @@ internal sealed class LearnerErasure(
             return invalid;
         }
 
+        if (learner.WithMentions && versions.FindOlderThan(FirstWithMentions) is not null)
+        {
+            return new CommandRejected(
+                CommandError.Conflict, "with_mentions", "Nodes of 0.22.0 cannot erase mentions. Retry after the upgrade.");
+        }
+
         if (after is null && await RejectionFlush.RunAsync(system, cancellation) is [var node, ..])
         {
             return new CommandRejected(
@@ -86,6 +96,7 @@ internal sealed class LearnerErasure(
         long startedAt, CancellationToken cancellation)
     {
         var events = after is null ? await EraseRejectionsAsync(learner, subscriptionId, isDryRun, cancellation) : [];
+        var related = new List<RelatedEvent>();
         var unanswered = new HashSet<string>(StringComparer.Ordinal);
         var position = after ?? new ScanPosition("", 0);
         if (position.Waits > 0 && !isDryRun
@@ -106,24 +117,30 @@ internal sealed class LearnerErasure(
             var (id, next) = (subscription.Id, new ScanPosition(subscription.Id, 0));
             if (subscription.IsCandidate)
             {
-                var found = new Findings(id, records, id == position.SubscriptionId ? position.Record : 0);
-                await SearchJournalAsync(found, startedAt, cancellation);
-                var isChecked = (found.IsEmpty && !subscription.MustAsk)
-                    || (await TrySearchHeldAsync(found, startedAt, cancellation) && await TryRuleOutAsync(found, cancellation));
+                var start = id == position.SubscriptionId ? position with { Waits = 0 } : next;
+                var found = new Findings(id, records, start);
+                var isChecked = await TrySearchAsync(found, subscription.MustAsk, startedAt, cancellation);
                 var progress = !isChecked ? Progress.Unanswered
-                    : isDryRun || found.IsEmpty ? Progress.Done
+                    : isDryRun || found.IsEmpty || found.Related.IsCut ? Progress.Done
                     : await EraseAsync(found, audit, startedAt, cancellation);
-                if (progress == Progress.Unanswered || found.HasGaps)
+                if (progress == Progress.Unanswered || found.HasGaps || found.Related.HasGaps)
                 {
                     unanswered.Add(id);
                 }
 
+                related.AddRange(found.Related.Events);
+                if (found.Related.IsCut && !isDryRun)
+                {
+                    return Page(start with { UserIds = found.Related.Scan, IsScoped = subscriptionId is not null });
+                }
+
                 // Unconfirmed events may have been erased anyway. Report them now, because a later call would not find them.
                 events.AddRange(found.Events);
-                next = new ScanPosition(id, found.IsCut ? found.LastRead : 0, Waits: progress == Progress.Deleting ? 1 : 0);
+                next = found.IsCut || found.Related.IsCut ? new(id, found.LastRead) { UserIds = found.Related.Scan } : next;
+                next = next with { Waits = progress == Progress.Deleting ? 1 : 0 };
             }
 
-            if (next.Record > 0 || next.Waits > 0 || (subscription.CanStop && IsSearchOver(startedAt)))
+            if (next.IsInside || next.Waits > 0 || (subscription.CanStop && IsSearchOver(startedAt)))
             {
                 return Page(next with { IsScoped = subscriptionId is not null });
             }
@@ -148,9 +165,32 @@ internal sealed class LearnerErasure(
 
         Erasure Page(ScanPosition? next) => new(events, [.. unanswered], next?.ToString())
         {
+            Related = related,
             Subscription = subscriptionId,
             Scope = subscriptionId is null ? null : LearnerScan.DescribeScope(subscriptionId),
         };
+    }
+
+    /// <summary>Returns false if the subscription did not reply.</summary>
+    private async Task<bool> TrySearchAsync(Findings found, bool mustAsk, long startedAt, CancellationToken cancellation)
+    {
+        await relatedSearch.ResumeAsync(found.Related, IsOver, cancellation);
+        if (found.Related.IsCut)
+        {
+            return true;
+        }
+
+        await SearchJournalAsync(found, startedAt, cancellation);
+        if (found.IsEmpty && !mustAsk)
+        {
+            return true;
+        }
+
+        return await TrySearchHeldAsync(found, startedAt, cancellation)
+            && await TryRuleOutAsync(found, cancellation)
+            && await relatedSearch.TrySearchAsync(found.Related, found.Start!, IsOver, cancellation);
+
+        bool IsOver() => Stopwatch.GetElapsedTime(startedAt) > _timeLimit;
     }
 
     private async Task<List<ErasedEvent>> EraseRejectionsAsync(
@@ -316,6 +356,7 @@ internal sealed class LearnerErasure(
             try
             {
                 var entries = row is null ? [] : found.Trails.Add(row);
+                found.Related.AddRecord(entries, row?.Record ?? 0);
                 foreach (var attempt in entries.Select(entry => entry.Attempt).OfType<AttemptRecord>())
                 {
                     await SearchResponseAsync(found, attempt, cancellation);
@@ -379,13 +420,16 @@ internal sealed class LearnerErasure(
     }
 
     /// <summary>What one call has found in one subscription.</summary>
-    private sealed class Findings(string subscriptionId, LearnerRecords records, long after)
+    private sealed class Findings(string subscriptionId, LearnerRecords records, ScanPosition after)
     {
         public string SubscriptionId => subscriptionId;
 
         public LearnerKey Learner => records.Learner;
 
-        public LearnerTrails Trails { get; } = new(records);
+        public LearnerTrails Trails => Related.Trails;
+
+        public RelatedEvents Related { get; } =
+            new(subscriptionId, new LearnerTrails(records), new RecordRange(1, long.MaxValue)) { Scan = after.UserIds };
 
         /// <summary>The dropped events whose responses mention the learner, each with the time of its attempt.</summary>
         public Dictionary<string, DateTimeOffset> Responses { get; } = new(StringComparer.Ordinal);
@@ -411,7 +455,7 @@ internal sealed class LearnerErasure(
         /// <summary>The sequence numbers of the queued and parked events.</summary>
         public List<long> HeldNumbers => [.. Trails.Matches.Select(match => match.Held?.Number).OfType<long>()];
 
-        public long LastRead { get; set; } = after;
+        public long LastRead { get; set; } = after.Record;
 
         /// <summary>See <see cref="LearnerMatch.GetState"/>.</summary>
         public long CheckedUntil { get; set; }
@@ -441,6 +485,12 @@ internal sealed record ErasedBacklog(string SubscriptionId, IReadOnlyList<long> 
 /// <param name="Next">The cursor for the next request, or null if the erasure is complete.</param>
 public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<string> Unanswered, string? Next)
 {
+    /// <summary>
+    /// The events that an erasure by email address leaves. A page can repeat them. Keep this list even if a later page fails:
+    /// once the learner's events are erased, a repeated erasure finds only the mentions.
+    /// </summary>
+    public IReadOnlyList<RelatedEvent> Related { get; init; } = [];
+
     /// <summary>The only subscription that was searched; null if the request named none.</summary>
     public string? Subscription { get; init; }
 

@@ -10,11 +10,11 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>
 /// Lists a learner's events in one or all subscriptions. A request searches until its time limit, or for up to twice as long to
-/// learn what became of an event, and then returns a cursor.
+/// learn what became of an event or to find related events, and then returns a cursor.
 /// </summary>
 internal sealed class LearnerFinder(
-    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, SubscriptionClient client,
-    DeliveryPolicy policy, TimeProvider clock, TimeSpan? timeLimit = null)
+    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RelatedSearch relatedSearch,
+    RejectionTable rejections, SubscriptionClient client, DeliveryPolicy policy, TimeProvider clock, TimeSpan? timeLimit = null)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
@@ -61,20 +61,28 @@ internal sealed class LearnerFinder(
         var searched = 0;
         await foreach (var subscription in scan.SubscriptionsAsync(search.Records, query.Subscription, position, cancellation))
         {
-            var (id, reached) = (subscription.Id, default(long?));
+            var id = subscription.Id;
+            var next = new ScanPosition(id, 0);
             if (subscription.IsCandidate || search.Rejected.Contains(id))
             {
-                (var events, reached, var isAnswered) = await SearchSubscriptionAsync(
-                    search, subscription, id == position.SubscriptionId ? position.Record : 0, cancellation);
-                var inRange = events.Where(e => !(e.At < query.Since) && !(e.At >= query.Until));
-                var more = result with { Events = [.. inRange], Omitted = 0, Unanswered = isAnswered ? [] : [id] };
+                var found = await SearchSubscriptionAsync(
+                    search, subscription, id == position.SubscriptionId ? position : next, cancellation);
+                var more = result with
+                {
+                    Events = [.. found.Events.Where(e => query.Covers(e.At))],
+                    Omitted = 0,
+                    Related = [.. found.Related.Where(e => query.Covers(e.At))],
+                    RelatedOmitted = 0,
+                    Unanswered = found.IsAnswered ? [] : [id],
+                };
                 result = result.Merge(more).KeepNewest(query.Limit);
+                next = found.Rest ?? next;
             }
 
-            searched += reached is null ? 1 : 0;
-            if (reached is not null || (subscription.CanStop && search.Elapsed > _timeLimit))
+            searched += next.IsInside ? 0 : 1;
+            if (next.IsInside || (subscription.CanStop && search.Elapsed > _timeLimit))
             {
-                var next = new ScanPosition(id, reached ?? 0) { IsScoped = query.Subscription is not null };
+                next = next with { IsScoped = query.Subscription is not null };
                 return result with { Subscriptions = searched, Next = next.ToString() };
             }
         }
@@ -82,17 +90,24 @@ internal sealed class LearnerFinder(
         return result with { Subscriptions = searched, OtherCauses = await ListCausesAsync(query, cancellation) };
     }
 
-    /// <summary>If time runs out, also returns the last record read.</summary>
-    private async Task<(IEnumerable<LearnerEvent> Events, long? Reached, bool IsAnswered)> SearchSubscriptionAsync(
-        Search search, ScannedSubscription scanned, long after, CancellationToken cancellation)
+    private async Task<Findings> SearchSubscriptionAsync(
+        Search search, ScannedSubscription scanned, ScanPosition position, CancellationToken cancellation)
     {
-        var (id, trails) = (scanned.Id, new LearnerTrails(search.Records));
+        var (id, after, trails) = (scanned.Id, position.Record, new LearnerTrails(search.Records));
         var rejected = after == 0 ? search.Rejected[id] : [];
         // Any later record may have accepted an event that was rejected in the time range.
         var last = search.Query.Until is { } until && !rejected.Any()
             ? await journal.FindLastUntilAsync(id, 1, until, cancellation)
             : long.MaxValue;
-        var read = after > 0 ? after : await FindStartAsync(id, search.Records.WrittenSince, cancellation) - 1;
+        var first = await FindStartAsync(id, search.Records.WrittenSince, cancellation);
+        var related = new RelatedEvents(id, trails, new RecordRange(first, last)) { Scan = position.UserIds };
+        await relatedSearch.ResumeAsync(related, IsOver, cancellation);
+        if (related.IsCut)
+        {
+            return new Findings([], related.Events, position with { UserIds = related.Scan }, !related.HasGaps);
+        }
+
+        var read = after > 0 ? after : first - 1;
         var (isAnswered, isCut) = (true, false);
         await ReadAsync();
 
@@ -117,9 +132,17 @@ internal sealed class LearnerFinder(
             await ReadAsync();
         }
 
+        if (held is not null)
+        {
+            isAnswered &= await relatedSearch.TrySearchAsync(related, held.Start, IsOver, cancellation);
+        }
+
         var results = new LearnerResults(id, trails, policy, clock.GetUtcNow());
         var events = results.Describe(subscription, held?.Start, isAnswered && !isCut ? checkedUntil : 0);
-        return (events.Concat(results.Describe(rejected)), isCut ? read : null, isAnswered);
+        var rest = isCut || related.IsCut ? new ScanPosition(id, read) { UserIds = related.Scan } : null;
+        return new Findings(events.Concat(results.Describe(rejected)), related.Events, rest, isAnswered && !related.HasGaps);
+
+        bool IsOver() => search.Elapsed > 2 * _timeLimit;
 
         async Task ReadAsync()
         {
@@ -129,7 +152,7 @@ internal sealed class LearnerFinder(
                 {
                     if (row is not null)
                     {
-                        trails.Add(row);
+                        related.AddRecord(trails.Add(row), row.Record);
                     }
                 }
                 catch (SerializationException)
@@ -214,6 +237,10 @@ internal sealed class LearnerFinder(
         return causes;
     }
 
+    /// <summary>What a request has found in one subscription. If time has run out, <c>Rest</c> says where to continue.</summary>
+    private sealed record Findings(
+        IEnumerable<LearnerEvent> Events, IEnumerable<RelatedEvent> Related, ScanPosition? Rest, bool IsAnswered);
+
     private sealed record Search(
         LearnerQuery Query, LearnerRecords Records, ILookup<string, RejectedEvent> Rejected, long StartedAt)
     {
@@ -227,4 +254,6 @@ internal sealed record LearnerQuery(
 {
     /// <summary>The only subscription to search; null for all.</summary>
     public string? Subscription { get; init; }
+
+    public bool Covers(DateTimeOffset at) => (Since is null || at >= Since) && (Until is null || at < Until);
 }

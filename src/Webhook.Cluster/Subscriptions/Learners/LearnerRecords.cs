@@ -85,12 +85,15 @@ internal sealed class LearnerRecords(LearnerKey learner)
     public bool IsMentionedIn(AttemptRecord attempt) =>
         learner.IsMentioned(attempt.Excerpt) || learner.IsMentioned(attempt.Error);
 
-    /// <summary>Whether a record has one of the learner's events, mentions the learner in a response, or is corrupt.</summary>
+    /// <summary>Whether a record has one of the learner's events, mentions the learner, or is corrupt.</summary>
     public bool MayConcern(JournalRow row)
     {
         try
         {
-            return HistoryEntry.In(row).Any(entry => Matches(entry) || (entry.Attempt is { } attempt && IsMentionedIn(attempt)));
+            return HistoryEntry.In(row).Any(entry =>
+                Matches(entry)
+                || learner.IsMentionedInData(entry.Payload)
+                || (entry.Attempt is { } attempt && IsMentionedIn(attempt)));
         }
         catch (SerializationException)
         {

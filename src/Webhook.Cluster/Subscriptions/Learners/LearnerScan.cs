@@ -61,7 +61,7 @@ internal sealed class LearnerScan(
     {
         if (subscriptionId is not null)
         {
-            if (position.SubscriptionId != subscriptionId || position.Record > 0)
+            if (position.SubscriptionId != subscriptionId || position.IsInside)
             {
                 yield return new ScannedSubscription(subscriptionId, IsCandidate: true, MustAsk: true, CanStop: false);
             }
@@ -71,7 +71,7 @@ internal sealed class LearnerScan(
 
         var withParked = await WithParkedAsync(cancellation);
         var after = position.SubscriptionId;
-        if (position.Record > 0)
+        if (position.IsInside)
         {
             yield return new ScannedSubscription(after, IsCandidate: true, withParked.Contains(after), CanStop: true);
         }
@@ -150,33 +150,50 @@ internal sealed record ScannedSubscription(string Id, bool IsCandidate, bool Mus
 
 /// <summary>The cursor of a lookup or an erasure that ran out of time.</summary>
 /// <param name="SubscriptionId">The last subscription scanned.</param>
-/// <param name="Record">The last record scanned, or 0 if that subscription is complete.</param>
+/// <param name="Record">The last record scanned; 0 if there is none, or if that subscription is complete.</param>
 /// <param name="Waits">How many calls have waited for that subscription's erasure; 0 if none is pending.</param>
 public sealed record ScanPosition(string SubscriptionId, long Record, long Waits = 0)
 {
     private const char Separator = ':';
+
+    private const char UserIdsSeparator = '+';
 
     private const string ScopedSuffix = "only";
 
     /// <summary>Whether the request is limited to <see cref="SubscriptionId"/>.</summary>
     public bool IsScoped { get; init; }
 
+    /// <summary>The scan for the learner's user ids in that subscription; null if none is known, or if it is complete.</summary>
+    internal UserIdScan? UserIds { get; init; }
+
+    /// <summary>Whether the search continues in <see cref="SubscriptionId"/>.</summary>
+    internal bool IsInside => Record > 0 || UserIds is not null;
+
     /// <summary>Parses the output of <see cref="ToString"/>. Returns null for invalid text.</summary>
-    public static ScanPosition? Parse(string text) => text.Split(Separator) switch
+    public static ScanPosition? Parse(string text) => text.Split(UserIdsSeparator) switch
     {
-        [{ Length: > 0 } id, ..] when Ids.CheckAnySubscriptionId(id) is not null => null,
-        [var id, var number] when TryParse(number, out var record) => new ScanPosition(id, record),
-        [var id, var number, var count] when TryParse(number, out var record) && TryParse(count, out var waits) =>
-            new ScanPosition(id, record, waits),
-        [_, _, .., ScopedSuffix] and { Length: <= 4 } when Parse(text[..text.LastIndexOf(Separator)]) is { } position =>
-            position with { IsScoped = true },
+        [var place] => ParsePlace(place),
+        [var place, var ids] when ParsePlace(place) is { } position && UserIdScan.Parse(ids) is { } scan =>
+            position with { UserIds = scan },
         _ => null,
     };
 
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{SubscriptionId}{Separator}{Record}")
         + (Waits > 0 ? string.Create(CultureInfo.InvariantCulture, $"{Separator}{Waits}") : "")
-        + (IsScoped ? $"{Separator}{ScopedSuffix}" : "");
+        + (IsScoped ? $"{Separator}{ScopedSuffix}" : "")
+        + (UserIds is { FitsInCursor: true } ? $"{UserIdsSeparator}{UserIds}" : "");
+
+    private static ScanPosition? ParsePlace(string text) => text.Split(Separator) switch
+    {
+        [{ Length: > 0 } id, ..] when Ids.CheckAnySubscriptionId(id) is not null => null,
+        [var id, var number] when TryParse(number, out var record) => new ScanPosition(id, record),
+        [var id, var number, var count] when TryParse(number, out var record) && TryParse(count, out var waits) =>
+            new ScanPosition(id, record, waits),
+        [_, _, .., ScopedSuffix] and { Length: <= 4 } when ParsePlace(text[..text.LastIndexOf(Separator)]) is { } position =>
+            position with { IsScoped = true },
+        _ => null,
+    };
 
     private static bool TryParse(string text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);

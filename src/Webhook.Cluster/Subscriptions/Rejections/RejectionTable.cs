@@ -93,6 +93,20 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         return rows.ToLookup(r => r.Subscription, r => r.ToEvent(), StringComparer.Ordinal);
     }
 
+    /// <summary>Returns a generation's rejections that have no email address, and one of the user ids.</summary>
+    public async Task<List<(string UserId, RejectedEvent Event)>> FindWithoutAddressAsync(
+        string subscriptionId, int generation, IReadOnlyCollection<string> userIds, CancellationToken cancellationToken)
+    {
+        var byHash = (await keys.ReadAsync(cancellationToken))
+            .SelectMany(_ => userIds, (key, id) => (Hash: key.HashId(new LearnerKey(null, id)), Id: id))
+            .Where(pair => pair.Hash is not null).ToLookup(pair => pair.Hash, pair => pair.Id);
+        var hashes = byHash.Select(group => group.Key).ToList();
+        var rows = await ReadAsync(
+            table => In(table, subscriptionId, generation).Where(r => r.EmailHash == null && hashes.Contains(r.IdHash)),
+            cancellationToken);
+        return rows.ConvertAll(row => (byHash[row.IdHash].First(), row.ToEvent()));
+    }
+
     /// <summary>Counts the rejections in a time range that <see cref="FindAsync"/> cannot check for this learner.</summary>
     public async Task<int> CountUnidentifiedAsync(
         LearnerKey learner, string? subscriptionId, DateTimeOffset? since, DateTimeOffset? until,

@@ -47,8 +47,9 @@ internal sealed class RecordFilter(SearchValues<string> texts)
         return isFound;
     }
 
+    public static bool IsNeverEscaped(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '@';
+
     /// <summary>An empty result matches every record.</summary>
     private static string LongestUnescapedPart(string text) =>
-        string.Concat(text.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '@' ? c : ' '))
-            .Split(' ').MaxBy(part => part.Length)!;
+        string.Concat(text.Select(c => IsNeverEscaped(c) ? c : ' ')).Split(' ').MaxBy(part => part.Length)!;
 }

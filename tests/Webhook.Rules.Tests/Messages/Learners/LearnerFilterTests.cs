@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Webhook.Domain;
 using Webhook.Messages;
@@ -34,6 +35,29 @@ public sealed class LearnerFilterTests
         Assert.Equal((isMatch, isMatch), (search.IsIn(payload), new LearnerFilter(pasted, null).Matches(payload)));
         Assert.Equal(isMatch, search.ListSpellings().Select(LearnerHash.From).Any(LearnerHash.FromPayload(payload).Matches));
         Assert.Equal(isMatch, search.IsMentioned($"Unknown user {stored}."));
+    }
+
+    [Theory]
+    [InlineData("""{"learner":{"emails":["ANN+lms@example.com"]}}""", true)]
+    [InlineData("""{"note":"Line one\nann\u002Blms\u0040example.com, \uD83D\uDE00"}""", true)]
+    [InlineData("""{"scores":{"ann+lms@example.com":5}}""", true)]
+    [InlineData("""{"note":"joann+lms@example.com or ann+lms@example.com.au"}""", false)]
+    [InlineData("""{"learner":{"id":"1","name":"Ann"}}""", false)]
+    public void Nodes_and_outboxes_agree_on_what_is_a_mention_and_erase_it_only_with_the_option(string data, bool isMention)
+    {
+        const string Email = "ann+lms@example.com";
+        var other = new User("2", Email, "") { CustomFields = new CustomFields().Add("data", Email) };
+        var payload = TypedEvent.Create("a", "1", "review.due", DateTimeOffset.UtcNow, other, JsonElement.Parse(data)).Payload;
+        var foreign = Encoding.UTF8.GetBytes($$"""{"Data": {{data}}, "type": "cut off""");
+
+        foreach (var withMentions in new[] { false, true })
+        {
+            var filter = new LearnerFilter(Email, null) { WithMentions = withMentions };
+            var key = new LearnerKey(Email, null) { WithMentions = withMentions };
+            Assert.All(
+                [key.IsIn(payload), filter.Matches(payload), filter.Matches(foreign)],
+                isErased => Assert.Equal(isMention && withMentions, isErased));
+        }
     }
 
     [Theory]

@@ -59,6 +59,47 @@ public sealed class RecoveryErasureTests
         Assert.Equal(0, await node.CountAsync("webhook_rejections"));
     }
 
+    [Fact]
+    public async Task Related_events_are_listed_and_stay_unless_a_line_asks_for_them()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await node.StartAsync();
+        foreach (var id in new[] { "a", "b" })
+        {
+            var settings = new { callback_url = "http://127.0.0.1:1/hook", event_types = "review.due" };
+            (await node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}", settings)).EnsureSuccessStatusCode();
+        }
+
+        foreach (var name in new[] { "ann", "ben" })
+        {
+            await SendReviewAsync("a", $"own-{name}", new { id = name, name, email = $"{name}@example.com" }, data: null);
+            await SendReviewAsync("a", $"same-id-{name}", new { id = name, name }, data: null);
+            await SendReviewAsync("b", $"mention-{name}", user: null, new { reviewer = $"{name}@example.com" });
+        }
+
+        await node.StopAsync();
+        var list = Path.Combine(node.Folder, "learners.txt");
+        await File.WriteAllLinesAsync(list, ["ann@example.com", "ben@example.com --with-mentions", "ben"]);
+
+        var report = await node.RunAsync(0, "recover", "--erase", list);
+
+        Assert.Matches("(?s)b  mention-ann.*--with-mentions.*a  same-id-ann.*--id=ann --subscription=a", report);
+        Assert.DoesNotMatch("-ben|ann@", report);
+        Assert.Contains("Erased 3 of 3 learners, with 4 events", report, StringComparison.Ordinal);
+        Assert.Equal(1, await node.CountAsync("journal WHERE instr(message, CAST('ann@' AS BLOB)) > 0"));
+        Assert.Equal(0, await node.CountAsync("journal WHERE instr(message, CAST('ben@' AS BLOB)) > 0"));
+        Assert.Equal(1, await node.CountAsync("webhook_audit WHERE detail LIKE 'events: 1%with mentions, searched only b'"));
+
+        async Task SendReviewAsync(string subscription, string eventId, object? user, object? data)
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/subscriptions/{subscription}/events");
+            request.Headers.Add("Idempotency-Key", eventId);
+            request.Content = JsonContent.Create(new { type = "review.due", timestamp = "2026-01-01T00:00:00Z", user, data });
+            using var response = await node.Api.SendAsync(request);
+            response.EnsureSuccessStatusCode();
+        }
+    }
+
     private static async Task SendAsync(StoredNode node, string subscription, string learner, string? title = "Fire Safety")
     {
         var payload = new

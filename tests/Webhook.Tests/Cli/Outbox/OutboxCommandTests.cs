@@ -25,6 +25,8 @@ public sealed class OutboxCommandTests : IDisposable
     [InlineData("retry", "unable to open")]
     [InlineData("erase", "learner")]
     [InlineData("erase --email 7", "email address")]
+    [InlineData("erase 7 --with-mentions", "email address")]
+    [InlineData("erase 7 --subscription a,b", "--subscription")]
     [InlineData("erase 7", "unable to open")]
     public async Task A_mistake_is_explained_and_creates_no_database(string command, string keyWord)
     {
@@ -52,11 +54,35 @@ public sealed class OutboxCommandTests : IDisposable
         Assert.Contains("newcomer (1)", warning, StringComparison.Ordinal);
         Assert.Equal((0, "{\"queued\":1}\n", ""), await RunAsync("resend --since 2h --subscription newcomer --output json"));
         Assert.Contains("--id", (await RunAsync("erase ann@example.com --yes")).Error, StringComparison.Ordinal);
-        Assert.Equal((0, "{\"erased\":1}\n", ""), await RunAsync("erase 7 --yes --output json"));
+        Assert.Equal((0, "{\"erased\":1,\"related\":[]}\n", ""), await RunAsync("erase 7 --yes --output json"));
 
         Assert.Equal([3L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox", default));
         Assert.Equal([1L, 3L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox_kept ORDER BY id", default));
         Assert.Contains("keep period", (await RunAsync("resend --since 2000-01-01")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Erase_lists_related_events_and_exits_with_3_until_they_are_erased()
+    {
+        await File.WriteAllBytesAsync(_folder.File, []);
+        var database = new OutboxDatabase(OutboxConnection.Parse($"sqlite:{_folder.File}").Create);
+        const string Rows = """
+            INSERT INTO lesson_outbox (subscription_id, event_id, payload) VALUES
+              ('a', 'own', '{"user": {"id": 7, "email": "ann@example.com"}}'), ('a', 'same-id', '{"user": {"id": "7"}}'),
+              ('b', 'other-customer', '{"user": {"id": 7}}'), ('b', 'mention', '{"data": {"to": "ann@example.com"}}')
+            """;
+        await database.WriteAsync(sql => sql.CreateTable + Rows, [], default);
+
+        var (code, _, notes) = await RunAsync("erase ann@example.com");
+        Assert.Equal(3, code);
+        Assert.Matches("(?s)b  mention.*--with-mentions.*a  same-id.*--id=7 --subscription=a", notes);
+        (code, var output, _) = await RunAsync("erase ann@example.com --output json");
+        Assert.Equal(3, code);
+        Assert.Contains("""[{"subscription":"b","event_id":"mention","relation":"mention",""", output, StringComparison.Ordinal);
+
+        Assert.Equal(0, (await RunAsync("erase ann@example.com --with-mentions")).Code);
+        Assert.Equal(0, (await RunAsync("erase --id=7 --subscription=a")).Code);
+        Assert.Equal([3L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox", default));
     }
 
     [Fact]

@@ -31,6 +31,16 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
         Assert.Equal(new LearnerKey(email, id), Assert.Single(LearnerList.Parse(text)).Key);
 
     [Theory]
+    [InlineData("ann@example.com --with-mentions")]
+    [InlineData("ann@example.com,\"--with-mentions\"")]
+    public void A_line_can_repeat_an_erasure_with_mentions(string line) => Assert.Equal(
+        [
+            new(1, new("ann@example.com", null) { WithMentions = true }, HasUnusedColumn: false),
+            new(2, new("bo@example.com", null), HasUnusedColumn: false),
+        ],
+        LearnerList.Parse($"{line}\nbo@example.com"));
+
+    [Theory]
     [InlineData("id,email\n70001,ann@example.com", true)]
     [InlineData("ann@example.com;70001\n70002", true)]
     [InlineData("70001\tann@example.com\nid:70002\t", true)]
@@ -69,6 +79,7 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
 
     [Theory]
     [InlineData("ann@example.com, bob@example.com", "example")]
+    [InlineData("17 --with-mentions", "17")]
     [InlineData("17,2026-03-01", "17|2026")]
     [InlineData("17\tAnn Lee", "17|Ann")]
     [InlineData("\"17", "17")]

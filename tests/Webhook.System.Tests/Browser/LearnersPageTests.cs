@@ -87,11 +87,11 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.GoAsync("/subscriptions/learners-1?search=ines@learners.example.com");
         await Expect(Window.By(AriaRole.Table, "Matching rejected events")).ToContainTextAsync("lesson-4");
         Window.AssertQuiet();
+    }
 
-        async Task SearchAsync(string text)
-        {
-            await Window.Labelled("Email address or learner ID").FillAsync(text);
-            await Window.Page.Keyboard.PressAsync("Enter");
-        }
+    private async Task SearchAsync(string text)
+    {
+        await Window.Labelled("Email address or learner ID").FillAsync(text);
+        await Window.Page.Keyboard.PressAsync("Enter");
     }
 }

@@ -174,7 +174,11 @@ internal sealed class LearnerErasure(
     /// <summary>Returns false if the subscription did not reply.</summary>
     private async Task<bool> TrySearchAsync(Findings found, bool mustAsk, long startedAt, CancellationToken cancellation)
     {
-        await relatedSearch.ResumeAsync(found.Related, IsOver, cancellation);
+        if (!await relatedSearch.TryResumeAsync(found.Related, IsOver, cancellation))
+        {
+            return false;
+        }
+
         if (found.Related.IsCut)
         {
             return true;

@@ -101,14 +101,14 @@ internal sealed class LearnerFinder(
             : long.MaxValue;
         var first = await FindStartAsync(id, search.Records.WrittenSince, cancellation);
         var related = new RelatedEvents(id, trails, new RecordRange(first, last)) { Scan = position.UserIds };
-        await relatedSearch.ResumeAsync(related, IsOver, cancellation);
+        var isAnswered = await relatedSearch.TryResumeAsync(related, IsOver, cancellation);
         if (related.IsCut)
         {
             return new Findings([], related.Events, position with { UserIds = related.Scan }, !related.HasGaps);
         }
 
         var read = after > 0 ? after : first - 1;
-        var (isAnswered, isCut) = (true, false);
+        var isCut = false;
         await ReadAsync();
 
         HeldByLearner? held = null;

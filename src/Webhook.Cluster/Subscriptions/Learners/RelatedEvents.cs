@@ -25,6 +25,9 @@ internal sealed class RelatedEvents(string subscriptionId, LearnerTrails trails,
     /// <summary>Null until a user id is known.</summary>
     public UserIdScan? Scan { get; set; }
 
+    /// <summary>The first record of the current generation; 0 if the subscription has not been asked.</summary>
+    public long GenerationStart { get; set; }
+
     /// <summary>Whether time ran out during the scan for user ids.</summary>
     public bool IsCut => Scan is { Next: > 0 };
 
@@ -33,7 +36,7 @@ internal sealed class RelatedEvents(string subscriptionId, LearnerTrails trails,
 
     /// <summary>The events. An earlier generation's cannot be opened, so they link to the subscription.</summary>
     public IEnumerable<RelatedEvent> Events => _found.Values.Select(found =>
-        found.Record < Scan?.GenerationStart ? found.Event with { Path = SubscriptionPath } : found.Event);
+        found.Record < GenerationStart ? found.Event with { Path = SubscriptionPath } : found.Event);
 
     private LearnerKey Learner => trails.Records.Learner;
 

@@ -1,9 +1,11 @@
 using System.Runtime.Serialization;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Subscriptions.Learners;
 
@@ -18,9 +20,23 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 internal sealed class RelatedSearch(
     JournalReader journal, RejectionTable rejections, SubscriptionClient client, int window = JournalReader.Window)
 {
-    /// <summary>Continues the scan that the previous request had to stop, if there is one.</summary>
-    public Task ResumeAsync(RelatedEvents related, Func<bool> isOver, CancellationToken cancellation) =>
-        related.Scan is { Next: > 0 } scan ? ScanAsync(related, scan, scan.Ids, isOver, cancellation) : Task.CompletedTask;
+    /// <summary>Continues the previous request's scan, if any. Returns false if the subscription did not reply.</summary>
+    public async Task<bool> TryResumeAsync(RelatedEvents related, Func<bool> isOver, CancellationToken cancellation)
+    {
+        if (related.Scan is not { Next: > 0 } scan)
+        {
+            return true;
+        }
+
+        if (await client.AskAsync(new GetGenerationStart(related.SubscriptionId), cancellation) is not { Value: { } start })
+        {
+            related.Scan = null;
+            return false;
+        }
+
+        await ScanAsync(related, start, scan, scan.Ids, isOver, cancellation);
+        return true;
+    }
 
     /// <summary>Searches for the user ids that are new. Returns false if the subscription did not reply.</summary>
     public async Task<bool> TrySearchAsync(
@@ -43,7 +59,7 @@ internal sealed class RelatedSearch(
             return false;
         }
 
-        await ScanAsync(related, new UserIdScan([.. related.Scan?.Ids ?? [], .. ids], start.Record), ids, isOver, cancellation);
+        await ScanAsync(related, start, new UserIdScan([.. related.Scan?.Ids ?? [], .. ids]), ids, isOver, cancellation);
         return true;
     }
 
@@ -104,15 +120,19 @@ internal sealed class RelatedSearch(
 
     /// <summary>Searches for <paramref name="ids"/> from <see cref="UserIdScan.Next"/> on, and stores how far it came.</summary>
     private async Task ScanAsync(
-        RelatedEvents related, UserIdScan scan, IReadOnlyList<KnownUserId> ids, Func<bool> isOver, CancellationToken cancellation)
+        RelatedEvents related, GenerationStart start, UserIdScan scan, IReadOnlyList<KnownUserId> ids, Func<bool> isOver,
+        CancellationToken cancellation)
     {
         var (id, records) = (related.SubscriptionId, new UserIdRecords(ids));
-        var first = Math.Max(related.Range.First, ids.Any(known => known.IsFormer) ? 1 : scan.GenerationStart);
-        var last = Math.Min(related.Range.Last, ids.All(known => known.IsFormer) ? scan.GenerationStart - 1 : long.MaxValue);
+        var first = Math.Max(related.Range.First, ids.Any(known => known.IsFormer) ? 1 : start.Record);
+        var last = Math.Min(related.Range.Last, ids.All(known => known.IsFormer) ? start.Record - 1 : long.MaxValue);
+        var hasDroppedReplay = await new FollowUpScan(journal, id, start)
+            .ReadAsync(first, [JournalRecords.EventDropped], cancellation).AnyAsync(MayDropReplay, cancellation);
         var forward = new ForwardScan(journal, Candidates(new(first, last), allSummaries: true), seen: [])
         {
             Reached = Math.Max(first, scan.Next) - 1,
         };
+        related.GenerationStart = start.Record;
         related.Scan = scan with { Next = 0 };
         while (forward.Reached < last)
         {
@@ -133,8 +153,13 @@ internal sealed class RelatedSearch(
             }
         }
 
-        JournalQuery Candidates(RecordRange range, bool allSummaries) =>
-            new(id, range.First, range.Last) { Where = records.Candidates(allSummaries), Paging = Paging.BySize };
+        JournalQuery Candidates(RecordRange range, bool allSummaries)
+        {
+            // An event that is delivered after the subscription's reply still has the record that accepted it.
+            var followUps = FollowUpScan.GetRanges(start, range with { Last = Math.Min(range.Last, start.Latest ?? range.Last) });
+            var condition = records.Candidates(followUps, hasDroppedReplay, allSummaries);
+            return new(id, range.First, range.Last) { Where = condition, Paging = Paging.BySize };
+        }
 
         void Add(JournalRow row)
         {
@@ -142,7 +167,7 @@ internal sealed class RelatedSearch(
             {
                 foreach (var entry in HistoryEntry.In(row))
                 {
-                    if (records.Match(entry, isFormer: row.Record < scan.GenerationStart) is { } userId)
+                    if (records.Match(entry, isFormer: row.Record < start.Record) is { } userId)
                     {
                         related.AddWithUserId(entry, row.Record, userId);
                     }
@@ -152,6 +177,18 @@ internal sealed class RelatedSearch(
             {
                 related.HasGaps = true;
             }
+        }
+    }
+
+    private static bool MayDropReplay(JournalRow drop)
+    {
+        try
+        {
+            return HistoryRecords.ReadParts(drop)[0] is EventDropped { IsReplay: true };
+        }
+        catch (SerializationException)
+        {
+            return true;
         }
     }
 }

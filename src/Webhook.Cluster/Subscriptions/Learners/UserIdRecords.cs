@@ -37,14 +37,22 @@ internal sealed class UserIdRecords
             : [NoAddress];
     }
 
-    /// <summary>Selects at least the records that <see cref="Match"/> accepts.</summary>
-    public Expression<Func<JournalRecord, bool>> Candidates(bool allSummaries)
+    /// <summary>
+    /// Selects the records that <see cref="Match"/> accepts. Each search reads the whole record, so the two marks of records
+    /// whose encoding cannot be searched are only looked for where they can occur.
+    /// </summary>
+    /// <param name="followUps">The records that can have a late delivery's copy of a payload.</param>
+    /// <param name="hasDroppedReplay">Whether an acceptance can have a hash instead of its payload.</param>
+    /// <param name="allSummaries">Whether to select the other summaries too.</param>
+    public Expression<Func<JournalRecord, bool>> Candidates(List<RecordRange> followUps, bool hasDroppedReplay, bool allSummaries)
     {
         allSummaries |= _byHash.Count > MaxIds;
+        var (first, last) = followUps.Count == 0 ? (1, 0) : (followUps[0].First, followUps[^1].Last);
         Expression<Func<JournalRecord, bool>> others = r => r.Manifest == JournalRecords.EventDropped
             || (allSummaries && Summaries.Contains(r.Manifest))
             || (EventHistory.Outcomes.Contains(r.Manifest)
-                && (JournalReader.PositionOf(r.Message, LateCopy) > 0 || JournalReader.PositionOf(r.Message, HashedLearner) > 0));
+                && ((r.SequenceNumber >= first && r.SequenceNumber <= last && JournalReader.PositionOf(r.Message, LateCopy) > 0)
+                    || (hasDroppedReplay && JournalReader.PositionOf(r.Message, HashedLearner) > 0)));
         var searches = _texts.Select(text => Contains(WithText, text))
             .Concat(allSummaries ? [] : _byHash.Select(group => Contains(Summaries, ToSummaryBytes(group.Key))));
         var condition = searches.Aggregate(

@@ -9,9 +9,8 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// the journal again, because an erasure deletes their payloads page by page.
 /// </summary>
 /// <param name="Ids">The ids.</param>
-/// <param name="GenerationStart">The first record of the subscription's current generation.</param>
 /// <param name="Next">The record at which the scan continues; 0 if it has finished.</param>
-internal sealed record UserIdScan(IReadOnlyList<KnownUserId> Ids, long GenerationStart, long Next = 0)
+internal sealed record UserIdScan(IReadOnlyList<KnownUserId> Ids, long Next = 0)
 {
     /// <summary>A cursor must fit into a request and a command line.</summary>
     private const int MaxLength = 8_000;
@@ -21,8 +20,7 @@ internal sealed record UserIdScan(IReadOnlyList<KnownUserId> Ids, long Generatio
     /// <summary>Parses the output of <see cref="ToString"/>. Returns null for invalid text.</summary>
     public static UserIdScan? Parse(string text)
     {
-        if (text.Split('.') is not [var startText, var nextText, .. var parts]
-            || !long.TryParse(startText, NumberStyles.None, CultureInfo.InvariantCulture, out var start)
+        if (text.Split('.') is not [var nextText, .. { Length: > 0 } parts]
             || !long.TryParse(nextText, NumberStyles.None, CultureInfo.InvariantCulture, out var next)
             || !parts.All(part => part is ['c' or 'f', _, ..] && Base64Url.IsValid(part.AsSpan(1))))
         {
@@ -31,11 +29,11 @@ internal sealed record UserIdScan(IReadOnlyList<KnownUserId> Ids, long Generatio
 
         var ids = parts.Select(part =>
             new KnownUserId(Encoding.UTF8.GetString(Base64Url.DecodeFromChars(part.AsSpan(1))), IsFormer: part[0] == 'f'));
-        return new UserIdScan([.. ids], start, next);
+        return new UserIdScan([.. ids], next);
     }
 
     public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{GenerationStart}.{Next}")
+        Next.ToString(CultureInfo.InvariantCulture)
         + string.Concat(Ids.Select(id => (id.IsFormer ? ".f" : ".c") + Base64Url.EncodeToString(Encoding.UTF8.GetBytes(id.Id))));
 }
 

@@ -90,6 +90,36 @@ public sealed class LearnerJournalTests : IDisposable
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
+    public async Task The_databases_selection_by_user_id_finds_what_reading_every_record_finds(string provider)
+    {
+        var database = await AnyDatabase.OpenAsync(provider, _folder);
+        var reader = new JournalReader(database);
+        var steps = new HashSet<HistoryStep>();
+        foreach (var seed in Enumerable.Range(0, 6))
+        {
+            await WriteHistoryAsync(database, $"{seed}", Generators.CreateRandom(seed), steps: 120);
+            var everything = new JournalQuery($"{seed}", 1, long.MaxValue);
+            foreach (var learners in new[] { Learners[^1..], Learners[^2..], Learners })
+            {
+                var records = new UserIdRecords([.. learners.Select(learner => new KnownUserId(learner.Id, IsFormer: false))]);
+                var condition = records.Candidates([new(1, long.MaxValue)], hasDroppedReplay: false, allSummaries: false);
+                var expected = await FindAsync(everything with { Manifests = JournalRecords.WithPersonalData }, records);
+                Assert.Equal(expected, await FindAsync(everything with { Where = condition }, records));
+                steps.UnionWith(expected.Select(found => found.Step));
+            }
+        }
+
+        Assert.Superset(new HashSet<HistoryStep> { HistoryStep.Accepted, HistoryStep.Summarized, HistoryStep.Delivered }, steps);
+
+        ValueTask<List<(string EventId, HistoryStep Step)>> FindAsync(JournalQuery query, UserIdRecords records) =>
+            reader.ReadAsync(query).SelectMany(HistoryEntry.In).Where(entry => records.Match(entry, isFormer: false) is not null)
+                .Select(entry => (entry.EventId, entry.Step)).ToListAsync();
+    }
+
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite)]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
     [Trait("Category", "Gate")]
     public async Task A_parked_event_without_a_record_is_found_in_the_snapshot(string provider)
     {

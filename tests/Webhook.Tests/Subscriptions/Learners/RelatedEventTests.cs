@@ -32,7 +32,10 @@ public sealed class RelatedEventTests(RelatedEventTests.Fixture fixture) : IClas
         Assert.False((await client.AskAsync(new DeleteExpired(_id, DateTimeOffset.UtcNow.AddDays(1)), default)).IsRejected);
         await DeliverAsync("delivered", new { id = userId, name = "Ida" });
         await DeliverAsync("delivered-mention", user: null, new { learner = new { email = Email.ToUpperInvariant() } });
+        await DeliverAsync("dropped-replay", new { id = userId, name = "Ida" });
         await _node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        await _node.OkAsync(HttpMethod.Post, $"{Path}/replay", """{"events":["dropped-replay"]}""");
+        await _node.OkAsync(HttpMethod.Delete, $"{Path}/events/dropped-replay");
         await SendAsync("own", new { id = userId, name = "Ida", email = Email }, new { contact = Email });
         await SendAsync("queued", new { id = userId, name = "Ida" });
         await SendAsync("queued-mention", new { id = "18", name = "Bo" }, new { note = $"Ask {Email}." });
@@ -44,7 +47,7 @@ public sealed class RelatedEventTests(RelatedEventTests.Fixture fixture) : IClas
         await SendAsync("longer-id", new { id = $"{userId}0", name = "Cem" });
         await SendAsync("reviewer", new { id = "18", name = "Bo" });
         string[] mentions = ["delivered-mention mention", "queued-mention mention"];
-        string[] sameId = ["delivered", "dropped", "queued", "rejected", "summarized"];
+        string[] sameId = ["delivered", "dropped", "dropped-replay", "queued", "rejected", "summarized"];
         var expected = mentions.Concat(sameId.Select(id => $"{id} same_user_id {userId}")).Order(StringComparer.Ordinal);
 
         foreach (var route in new[] { "/v1/learners/search", "/v1/erasures" })
@@ -178,7 +181,7 @@ public sealed class RelatedEventTests(RelatedEventTests.Fixture fixture) : IClas
     [InlineData("""{"id":"17","with_mentions":true}""", "with_mentions")]
     [InlineData("""{"email":"ida@example.com","with_mentions":"maybe"}""", "with_mentions")]
     [InlineData("""{"email":"ida@example.com","after":"a:1+1"}""", "after")]
-    [InlineData("""{"email":"ida@example.com","after":"a:1+1.2.c*"}""", "after")]
+    [InlineData("""{"email":"ida@example.com","after":"a:1+2.c*"}""", "after")]
     public async Task A_wrong_option_or_cursor_is_rejected(string body, string field)
     {
         var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/erasures", body);

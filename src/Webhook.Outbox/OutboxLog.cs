@@ -160,10 +160,10 @@ internal static partial class OutboxLog
     public static partial void StrayTablesGone(ILogger logger, string? database);
 
     [LoggerMessage(
-        LogLevel.Information,
-        "The outbox in {Database} may not read {Count} tables named lesson_outbox in other schemas, so it cannot report stray "
-            + "events there. To include those tables, let its user select their id column")]
-    public static partial void StrayTablesUnreadable(ILogger logger, string? database, int count);
+        LogLevel.Warning,
+        "The outbox in {Database} is not allowed to read {Count} tables in other schemas, which may have events that are not "
+            + "being sent: {Tables}. To let the outbox check them, run this as their owner: {Grants}")]
+    public static partial void StrayTablesUnreadable(ILogger logger, string? database, int count, string tables, string grants);
 
     [LoggerMessage(
         LogLevel.Warning, "The outbox in {Database} failed to search other schemas for stray events; will retry. {Error}")]

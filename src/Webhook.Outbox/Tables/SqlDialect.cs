@@ -7,6 +7,18 @@ namespace Webhook.Outbox;
 /// <summary>The SQL that differs between databases. The documentation publishes the table definitions.</summary>
 internal sealed class SqlDialect
 {
+    /// <summary>
+    /// Whether row-level security may hide rows of the PostgreSQL table <c>c</c>. Only a policy of <c>USING (true)</c> for all
+    /// commands, without a restrictive one, provably hides nothing.
+    /// </summary>
+    private const string MayHideRows =
+        """
+        row_security_active(c.oid)
+          AND (SELECT bool_and(polpermissive) AND bool_or(polcmd = '*' AND pg_get_expr(polqual, polrelid) = 'true')
+            FROM pg_policy, unnest(polroles) AS grantee
+            WHERE polrelid = c.oid AND CASE WHEN grantee = 0 THEN true ELSE pg_has_role(grantee, 'USAGE') END) IS NOT TRUE
+        """;
+
     public static readonly SqlDialect PostgreSql = new()
     {
         CreateTable =
@@ -63,14 +75,10 @@ internal sealed class SqlDialect
             + "'bytea USING convert_to(payload::text, ''UTF8'')' FROM pg_attribute "
             + "WHERE attrelid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) "
             + "AND attname = 'payload' AND atttypid <> 'bytea'::regtype",
-        // Only a policy of USING (true) for all commands, without a restrictive one, provably hides nothing.
         FindTablesWithHiddenRows =
-            """
+            $"""
             SELECT c.relname::text FROM pg_class c
-            WHERE c.oid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) AND row_security_active(c.oid)
-              AND (SELECT bool_and(polpermissive) AND bool_or(polcmd = '*' AND pg_get_expr(polqual, polrelid) = 'true')
-                FROM pg_policy, unnest(polroles) AS grantee
-                WHERE polrelid = c.oid AND CASE WHEN grantee = 0 THEN true ELSE pg_has_role(grantee, 'USAGE') END) IS NOT TRUE
+            WHERE c.oid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) AND {MayHideRows}
             """,
         // With row-level security, the owner's policies decide who has access.
         FindPublicGrants =
@@ -87,12 +95,19 @@ internal sealed class SqlDialect
             ORDER BY 1, 2
             """,
         // A table without pages is empty. Statistics would be cheaper, but a crash or a failover resets them.
-        // Row-level security could hide another outbox's row 0.
+        // Row-level security could hide another outbox's row 0. Pages prove no rows, because deleted rows still occupy them. The
+        // statistics need no grant, and also reveal a dispatcher, which keeps updating its lease.
         FindOtherOutboxTables =
-            """
+            $"""
             SELECT format('%I.lesson_outbox', n.nspname),
-              has_schema_privilege(n.oid, 'USAGE') AND has_column_privilege(c.oid, a.attnum, 'SELECT')
-                AND NOT row_security_active(c.oid)
+              concat_ws(' ',
+                CASE WHEN NOT has_schema_privilege(n.oid, 'USAGE')
+                  THEN format('GRANT USAGE ON SCHEMA %I TO %I;', n.nspname, current_user) END,
+                CASE WHEN NOT has_column_privilege(c.oid, a.attnum, 'SELECT')
+                  THEN format('GRANT SELECT (id) ON %I.lesson_outbox TO %I;', n.nspname, current_user) END,
+                CASE WHEN {MayHideRows}
+                  THEN format('CREATE POLICY outbox ON %I.lesson_outbox TO %I USING (true);', n.nspname, current_user) END),
+              pg_stat_get_live_tuples(c.oid) > 0 AND pg_stat_get_tuples_updated(c.oid) = 0
             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid
             WHERE c.relname = 'lesson_outbox' AND c.oid <> to_regclass('lesson_outbox') AND c.relpersistence <> 't'
               AND CASE WHEN c.relname <> 'lesson_outbox' THEN false
@@ -209,12 +224,20 @@ internal sealed class SqlDialect
         FindWrongPayloadTypes = "SELECT CAST(table_name AS char), CAST(data_type AS char), 'mediumblob' "
             + "FROM information_schema.columns WHERE table_schema = DATABASE() AND column_name = 'payload' "
             + "AND table_name IN ('lesson_outbox', 'lesson_outbox_kept') AND data_type NOT IN ('mediumblob', 'longblob')",
+        // The server lists only the tables on which this user has some privilege. Its row counts are stale estimates.
         FindOtherOutboxTables =
             """
-            SELECT CAST(concat('`', replace(table_schema, '`', '``'), '`.lesson_outbox') AS char), privileges LIKE '%select%'
-            FROM information_schema.columns
-            WHERE table_name = 'lesson_outbox' AND table_schema <> DATABASE()
-              AND column_name = 'id' AND data_type IN ('bigint', 'int')
+            SELECT name,
+              IF(is_readable, '', concat('GRANT SELECT (id) ON ', name, ' TO ',
+                quote(left(login, char_length(login) - char_length(substring_index(login, '@', -1)) - 1)), '@',
+                quote(substring_index(login, '@', -1)), ';')),
+              false
+            FROM (
+              SELECT CAST(concat('`', replace(table_schema, '`', '``'), '`.lesson_outbox') AS char) AS name,
+                privileges LIKE '%select%' AS is_readable, CAST(current_user() AS char) AS login
+              FROM information_schema.columns
+              WHERE table_name = 'lesson_outbox' AND table_schema <> DATABASE()
+                AND column_name = 'id' AND data_type IN ('bigint', 'int')) AS t
             ORDER BY 1
             """,
         LockRows = " FOR UPDATE",
@@ -263,8 +286,8 @@ internal sealed class SqlDialect
     public string FindPublicGrants { get; private init; } = "SELECT 1 LIMIT 0";
 
     /// <summary>
-    /// A query for the quoted name of each <c>lesson_outbox</c> in another schema that may have rows, and whether this user can
-    /// read all of its ids.
+    /// A query for each <c>lesson_outbox</c> in another schema that may have rows. Its columns are the quoted name, the grants
+    /// that this user lacks to read all ids, and whether the server's statistics show rows but no dispatcher.
     /// </summary>
     public string FindOtherOutboxTables { get; private init; } = "SELECT 1 LIMIT 0";
 

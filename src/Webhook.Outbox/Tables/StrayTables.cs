@@ -7,6 +7,7 @@ namespace Webhook.Outbox;
 /// <summary>
 /// Finds tables named <c>lesson_outbox</c> in other schemas whose events nothing sends. Multi-tenancy tools run each migration in
 /// every schema, so empty tables are normal. A table with row 0 is another outbox, which has its own dispatcher.
+/// A table that this user may not read is named with the missing grants, and counts only if the statistics show stray rows.
 /// </summary>
 internal sealed class StrayTables(OutboxDatabase database)
 {
@@ -23,7 +24,7 @@ internal sealed class StrayTables(OutboxDatabase database)
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(15);
 
     private volatile List<string>? _found;
-    private bool _isUnreadableLogged;
+    private HashSet<string> _unreadable = [];
     private string? _error;
     private long _searchedAt;
     private TimeSpan _pause;
@@ -40,7 +41,8 @@ internal sealed class StrayTables(OutboxDatabase database)
         try
         {
             var (found, unreadable) = await FindAsync(stopping).ConfigureAwait(false);
-            Report(found, unreadable, logger);
+            ReportFound(found, logger);
+            ReportUnreadable(unreadable, logger);
             _error = null;
         }
         catch (Exception e) when (!stopping.IsCancellationRequested)
@@ -59,42 +61,54 @@ internal sealed class StrayTables(OutboxDatabase database)
         _pause = TimeSpan.FromTicks(Math.Clamp(PauseFactor * took.Ticks, MinPause.Ticks, MaxPause.Ticks));
     }
 
-    private void Report(List<string> found, int unreadable, ILogger logger)
+    private void ReportFound(List<string> found, ILogger logger)
     {
         var known = _found ?? [];
         if (found.Except(known).Any())
         {
             // New names go first, so that the limit does not hide them.
-            var names = string.Join(", ", found.Except(known).Union(found).Take(MaxNamesLogged));
-            var more = found.Count > MaxNamesLogged ? $" and {found.Count - MaxNamesLogged} more" : "";
-            OutboxLog.StrayTablesFound(logger, names + more, database.Name);
+            OutboxLog.StrayTablesFound(logger, ListNames([.. found.Except(known).Union(found)]), database.Name);
         }
         else if (found.Count == 0 && known.Count > 0)
         {
             OutboxLog.StrayTablesGone(logger, database.Name);
         }
 
-        if (unreadable > 0 && !_isUnreadableLogged)
-        {
-            OutboxLog.StrayTablesUnreadable(logger, database.Name, unreadable);
-            _isUnreadableLogged = true;
-        }
-
         _found = found;
     }
 
-    private async Task<(List<string> Found, int Unreadable)> FindAsync(CancellationToken stopping)
+    private void ReportUnreadable(List<OtherTable> unreadable, ILogger logger)
+    {
+        if (unreadable.Exists(table => !_unreadable.Contains(table.Name)))
+        {
+            // New tables go first, and among them those that raise the alert, so that the limit does not hide them.
+            var tables = unreadable.OrderBy(table => _unreadable.Contains(table.Name))
+                .ThenByDescending(table => table.HasStrayRows).ToList();
+            OutboxLog.StrayTablesUnreadable(
+                logger, database.Name, tables.Count, ListNames(tables.ConvertAll(table => table.Name)),
+                string.Join(' ', tables.Take(MaxNamesLogged).Select(table => table.MissingGrants)));
+        }
+
+        _unreadable = [.. unreadable.Select(table => table.Name)];
+    }
+
+    private static string ListNames(List<string> names) =>
+        string.Join(", ", names.Take(MaxNamesLogged))
+        + (names.Count > MaxNamesLogged ? $" and {names.Count - MaxNamesLogged} more" : "");
+
+    private async Task<(List<string> Found, List<OtherTable> Unreadable)> FindAsync(CancellationToken stopping)
     {
         // A SQLite file has one schema.
         if (database.Dialect == SqlDialect.Sqlite)
         {
-            return ([], 0);
+            return ([], []);
         }
 
         var tables = await ReadAsync(
-            sql => sql.FindOtherOutboxTables, row => (Name: row.GetString(0), IsReadable: row.GetBoolean(1)), stopping)
-            .ConfigureAwait(false);
-        List<string> found = [];
+            sql => sql.FindOtherOutboxTables, row => new OtherTable(row.GetString(0), row.GetString(1), row.GetBoolean(2)),
+            stopping).ConfigureAwait(false);
+        var unreadable = tables.FindAll(table => !table.IsReadable);
+        List<string> found = [.. unreadable.Where(table => table.HasStrayRows).Select(table => table.Name)];
         foreach (var batch in tables.Where(table => table.IsReadable).Select(table => table.Name).Chunk(TablesPerQuery))
         {
             var query = string.Join(" UNION ALL ", batch.Select((table, i) => $"SELECT {i} FROM (SELECT min(id) AS lowest "
@@ -102,7 +116,7 @@ internal sealed class StrayTables(OutboxDatabase database)
             found.AddRange(await ReadAsync(_ => query, row => batch[row.GetInt32(0)], stopping).ConfigureAwait(false));
         }
 
-        return (found, tables.Count(table => !table.IsReadable));
+        return (found, unreadable);
     }
 
     private async Task<List<T>> ReadAsync<T>(
@@ -111,5 +125,11 @@ internal sealed class StrayTables(OutboxDatabase database)
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(QueryTimeout);
         return await database.ReadAsync(sql => sql.YieldToMigrations + query(sql), [], read, limit.Token).ConfigureAwait(false);
+    }
+
+    /// <summary>A row of <see cref="SqlDialect.FindOtherOutboxTables"/>.</summary>
+    private sealed record OtherTable(string Name, string MissingGrants, bool HasStrayRows)
+    {
+        public bool IsReadable => MissingGrants.Length == 0;
     }
 }

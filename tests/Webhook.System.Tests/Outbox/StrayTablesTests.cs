@@ -57,36 +57,74 @@ public sealed class StrayTablesTests(ServiceDatabases databases) : IClassFixture
     }
 
     [Fact]
-    public async Task Tables_that_the_user_cannot_fully_read_cause_no_error_and_hide_no_other_table()
+    public async Task Unreadable_tables_are_named_with_their_grants_and_count_only_if_they_have_stray_rows()
     {
         await using var server = await PostgresServer.StartNewAsync();
-        var owner = new ServiceDatabase(() => new NpgsqlConnection(server.ConnectionString));
+        // A session publishes its statistics when it ends.
+        var unpooled = $"{server.ConnectionString};Pooling=false";
+        var owner = new ServiceDatabase(() => new NpgsqlConnection(unpooled));
         await new LessonOutbox(owner.Connect).CreateTableAsync();
-        string[] tenants = ["no_usage", "no_select", "secured", "school"];
-        await AddTenantsAsync(owner, tenants);
-        await owner.ExecuteAsync(string.Concat(tenants.Select(tenant => $"INSERT INTO {tenant}.lesson_outbox {Insert};")));
-        await owner.ExecuteAsync("""
+        string[] tenants = ["emptied", "no_select", "no_usage", "secured", "served"];
+        await AddTenantsAsync(owner, [.. tenants, "unused"]);
+        await owner.ExecuteAsync(string.Concat(tenants.Select(tenant => $"INSERT INTO {tenant}.lesson_outbox {Insert};")) + """
             CREATE ROLE relay LOGIN PASSWORD 'relay';
-            GRANT USAGE ON SCHEMA no_select, secured, school TO relay;
+            GRANT USAGE ON SCHEMA no_select, secured TO relay;
             GRANT SELECT ON no_usage.lesson_outbox, secured.lesson_outbox TO relay;
-            UPDATE secured.lesson_outbox SET id = 7;
-            INSERT INTO secured.lesson_outbox (id, subscription_id, event_id, payload) VALUES (0, '', '', '');
             ALTER TABLE secured.lesson_outbox ENABLE ROW LEVEL SECURITY;
-            CREATE POLICY own ON secured.lesson_outbox USING (subscription_id = 'a')
+            DELETE FROM emptied.lesson_outbox
             """);
-        var strays = new OutboxTable(() => new NpgsqlConnection($"{server.ConnectionString};Username=relay;Password=relay"))
-            .StrayTables;
+        var served = new OutboxTable(() => new NpgsqlConnection($"{unpooled};Search Path=served"));
+        Assert.True(await served.TryLeaseAsync("another relay", default));
+        await Eventually.TrueAsync(
+            async () => await owner.ReadAsync(
+                "SELECT schemaname::text FROM pg_stat_user_tables WHERE n_tup_upd + n_tup_del > 0 AND schemaname <> 'public'")
+                is [_, _],
+            "the statistics are current");
+        var relay = new OutboxDatabase(() => new NpgsqlConnection($"{unpooled};Username=relay;Password=relay"));
+        var strays = new StrayTables(relay);
 
         await strays.SearchAsync(_log, default);
         await strays.SearchAsync(_log, default);
 
-        Assert.Equal(0, strays.Count);
-        var line = Assert.Single(_log.Collector.GetSnapshot());
-        Assert.Equal((LogLevel.Information, "4"), (line.Level, line.GetStructuredStateValue("Count")));
+        var lines = _log.Collector.GetSnapshot(clear: true);
+        Assert.Equal([LogLevel.Error, LogLevel.Warning], lines.Select(line => line.Level));
+        Assert.Equal(["no_select", "no_usage", "secured"], SchemasIn(lines[0]));
+        Assert.Equal(tenants, SchemasIn(lines[1]));
+        Assert.Equal(3, strays.Count);
 
-        await owner.ExecuteAsync("GRANT SELECT (id) ON school.lesson_outbox TO relay");
+        await owner.ExecuteAsync(lines[1].GetStructuredStateValue("Grants")!);
+        await new StrayTables(relay).SearchAsync(_log, default);
+
+        Assert.Equal(SchemasIn(lines[0]), SchemasIn(Assert.Single(_log.Collector.GetSnapshot())));
+
+        static IEnumerable<string> SchemasIn(FakeLogRecord line) =>
+            line.GetStructuredStateValue("Tables")!.Split(", ").Select(table => table.Split('.')[0]).Order();
+    }
+
+    [Fact]
+    public async Task Unreadable_MySQL_table_is_named_with_a_grant_that_lets_it_count()
+    {
+        await using var server = await MySqlServer.StartNewAsync();
+        var owner = new ServiceDatabase(() => new MySqlConnection(server.Database.ConnectionString));
+        await new LessonOutbox(owner.Connect).CreateTableAsync();
+        await AddTenantsAsync(owner, "school");
+        await owner.ExecuteAsync($"""
+            INSERT INTO school.lesson_outbox {Insert};
+            CREATE USER 'relay@eu' IDENTIFIED BY 'relay'; GRANT ALL ON webhook.* TO 'relay@eu';
+            GRANT INSERT ON school.lesson_outbox TO 'relay@eu'
+            """);
+        var strays = new OutboxTable(
+            () => new MySqlConnection($"{server.Database.ConnectionString};User ID=relay@eu;Password=relay")).StrayTables;
+
         await strays.SearchAsync(_log, default);
-        Assert.Equal("school.lesson_outbox", _log.LatestRecord.GetStructuredStateValue("Tables"));
+
+        Assert.Equal((0, LogLevel.Warning), (strays.Count, _log.LatestRecord.Level));
+        Assert.Equal("`school`.lesson_outbox", _log.LatestRecord.GetStructuredStateValue("Tables"));
+
+        await owner.ExecuteAsync(_log.LatestRecord.GetStructuredStateValue("Grants")!);
+        await strays.SearchAsync(_log, default);
+
+        Assert.Equal(1, strays.Count);
     }
 
     [Fact]

@@ -23,7 +23,8 @@ internal static class RecoverCommand
         };
         var learners = new Option<string?>("--erase")
         {
-            Description = "File with the learners to erase again, in all subscriptions: one email address or id on each line",
+            Description = "File with the learners to erase again, in all subscriptions: one email address or id on each line. "
+                + "An address can be followed by --with-mentions",
         };
         var keepRunning = new Option<bool>("--keep-running")
         {

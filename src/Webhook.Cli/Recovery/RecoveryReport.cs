@@ -177,7 +177,8 @@ internal sealed class RecoveryReport(RecoveryInput input)
             Paused.Where(id => Reasons[id].Exists(reason => reason.DoubtsOwner))),
         ("check these subscriptions' filters and event types with --keep-running, because a pause does not stop filtering",
             Paused.Where(id => Reasons[id].Exists(reason => reason.DoubtsFilter))),
-        ("add the learners of these events to --erase, and run this command again", NotErased),
+        ("add the learners of these events to --erase, with --with-mentions if their erasure had it, and run this command again",
+            NotErased),
         ("check these lines of --erase for typos, and write id: before an id with an @. They matched nothing, which is normal "
             + "if an earlier run erased the learner",
             UnmatchedLines.Select(line => $"Line {line}")),
@@ -185,6 +186,8 @@ internal sealed class RecoveryReport(RecoveryInput input)
             ListUnusedColumns()),
         ("erase each listed learner in each sender's database, by email address or id",
             HasLearners ? ["webhook outbox erase --database URL LEARNER"] : []),
+        ("add --with-mentions to that command for these lines of --erase",
+            (input.Learners ?? []).Where(learner => learner.Key.WithMentions).Select(learner => $"Line {learner.Line}")),
     ];
 
     private IEnumerable<string> ListUnusedColumns()

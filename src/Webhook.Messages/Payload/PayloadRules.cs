@@ -101,7 +101,7 @@ internal static class PayloadRules
         return RuleResult.Written;
     }
 
-    /// <summary>Copies a typed event's own fields. A learner must not be among them, because no erasure looks there.</summary>
+    /// <summary>Copies a typed event's own fields. A learner must not be among them, because an erasure would leave it.</summary>
     public static RuleResult Data(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {
         var reader = PayloadJson.Open(value.Span);
@@ -110,7 +110,7 @@ internal static class PayloadRules
         {
             if (string.Equals(reader.GetString(), "user", StringComparison.OrdinalIgnoreCase))
             {
-                return RuleResult.Invalid("Searches and erasures would not find a learner in data") with
+                return RuleResult.Invalid("Erasures would leave a learner in data") with
                 {
                     Part = ".user",
                     Hint = "Move user to the top level",

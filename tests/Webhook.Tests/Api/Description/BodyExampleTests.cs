@@ -24,8 +24,9 @@ public sealed class BodyExampleTests
             var body = content.GetProperty("example").GetRawText().Replace("customer-1", "example-1", StringComparison.Ordinal);
             body = body.Replace("https://example.com/webhooks", endpoint.Url, StringComparison.Ordinal);
 
+            var query = path.EndsWith("/check-export", StringComparison.Ordinal) ? $"?fingerprint=fp-{0:x16}-{0:x16}" : "";
             var (status, response) = await node.CallAsync(
-                method, path.Replace("{id}", "example-1", StringComparison.Ordinal), body, idempotencyKey: "event-1");
+                method, path.Replace("{id}", "example-1", StringComparison.Ordinal) + query, body, idempotencyKey: "event-1");
 
             // Some examples need a member, a contact or a mail server that this node lacks.
             Assert.True(

@@ -34,6 +34,11 @@ internal sealed record RestoreDecision(
         {
             yield return PauseReason.ForFields("These settings are no longer valid, so replace them", plan.Skipped);
         }
+
+        if (plan.MissingEntries.Count > 0)
+        {
+            yield return PauseReason.MissingEntries(plan.MissingEntries);
+        }
     }
 }
 
@@ -51,9 +56,15 @@ internal sealed record PauseReason(string Text, bool DoubtsOwner = false, bool D
 
     public static PauseReason MissingSecrets(IEnumerable<string> names) => ForFields("Enter these secrets again", [.. names]);
 
+    public static PauseReason MissingEntries(IReadOnlyList<string> types) => new(
+        $"The export has no expressions for these selected types, so check them: {EventTypeList.Describe(types)}.",
+        DoubtsFilter: true);
+
     public static PauseReason ForFields(string problem, IReadOnlyList<string> fields) =>
         new($"{problem}: {string.Join(", ", fields)}.", DoubtsFilter: fields.Any(SelectsEvents));
 
     /// <summary>Whether a setting decides which events a subscription takes, even while it is paused.</summary>
-    public static bool SelectsEvents(string field) => field is "filter" or EventTypeList.Field;
+    public static bool SelectsEvents(string field) =>
+        field is TypeExpressions.FilterField or TypeExpressions.Field or EventTypeList.Field
+        || (SelectionFields.IsExpression(field) && field.EndsWith($".{TypeExpressions.FilterField}", StringComparison.Ordinal));
 }

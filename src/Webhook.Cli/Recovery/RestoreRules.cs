@@ -147,13 +147,14 @@ internal sealed class RestoreRules(
         var fields = later.SelectMany(change => change.Fields).ToHashSet();
         if (later.Exists(history.IsCorrectionBeforeImport))
         {
-            // The audit log does not say which of the headers or OAuth's values were set.
-            fields.ExceptWith(["headers", "oauth"]);
+            // The audit log does not say which of the headers, entries or OAuth's values were set.
+            fields.ExceptWith(["headers", "oauth", TypeExpressions.Field]);
         }
-        else if (fields.Overlaps(SettingsTable.Credentials))
+        else
         {
-            // Setting one credential can remove another.
-            fields.UnionWith(SettingsTable.Credentials);
+            // Setting one credential can remove another, and a change of types or expressions can add or delete entries.
+            IReadOnlyList<string>[] groups = [SettingsTable.Credentials, SelectionFields.Names];
+            fields.UnionWith([.. groups.Where(fields.Overlaps).SelectMany(group => group)]);
         }
 
         return later.Exists(change => change.StartsOrEnds) ? [] : [.. _differences.Except(fields)];

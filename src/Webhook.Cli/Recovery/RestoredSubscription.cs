@@ -37,7 +37,8 @@ internal sealed record RestoredSubscription(JsonObject Fields, DateTimeOffset? C
             .Select(secret => secret.Key.Split('.')[0]).ToList();
         var settings = SettingsTable.All.Where(setting =>
             Differs(setting.ExportName) || secrets.Contains(setting.Name) || (setting.IsSecret && row[setting.Name] is not null));
-        List<string> names = [.. settings.Select(setting => setting.Name)];
+        var selection = new ImportSelection(new ImportRow(Line: 0, row) { IsRecovery = true }, Fields);
+        List<string> names = [.. settings.Select(setting => setting.Name).Except(SelectionFields.Names), .. selection.Changed];
         return Differs("cancelled") ? ["cancelled", .. names] : names;
 
         bool Differs(string field) => row.ContainsKey(field) && !JsonNode.DeepEquals(row[field], Fields[field]);

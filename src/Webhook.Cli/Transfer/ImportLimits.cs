@@ -6,7 +6,9 @@ namespace Webhook.Cli.Transfer;
 internal sealed record ImportLimits(int MaxRows)
 {
     public const int MaxErrors = 10_000;
-    public const int MaxLineLength = 1024 * 1024;
+
+    /// <summary>A row can have the longest filter and transformation for 100 selected and 100 unselected types.</summary>
+    public const int MaxLineLength = 2 * 1024 * 1024;
 
     /// <summary>As many as a spreadsheet has.</summary>
     public const int MaxColumns = 16_384;

@@ -117,8 +117,9 @@ public sealed class EventTypeCommandTests(SharedNode shared) : IClassFixture<Sha
         await CreateAsync("https://example.com");
         var file = Write(text.Replace("ID", _id, StringComparison.Ordinal));
 
-        Assert.Contains("event_types", await RunAsync("subscription", "import", file), StringComparison.Ordinal);
+        var output = await RunAsync("subscription", "import", file, "--without-lessons");
 
+        Assert.Contains("event_types", output, StringComparison.Ordinal);
         Assert.Equal("""["a.x","b.x"]""", $"{(await Node.GetAsync($"/v1/subscriptions/{_id}")).GetProperty("event_types")}");
         Assert.DoesNotContain("event_types", await RunAsync("subscription", "import", file), StringComparison.Ordinal);
     }

@@ -16,7 +16,7 @@ public sealed class ImportLimitsTests
     }
 
     [Theory]
-    [InlineData("id,paused\na", ",", 1 << 20, "", "1 MiB")]
+    [InlineData("id,paused\na", ",", 2 << 20, "", "2 MiB")]
     [InlineData("id,paused", ",", 20_000, "", "columns")]
     [InlineData("id,paused\n", "\n", 2_000_000, "", "2,000,000 lines")]
     [InlineData("[{\"id\":[", "1,", 4_000_000, "]}]", "4,000,000 values")]

@@ -161,8 +161,8 @@ internal static partial class OutboxLog
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The outbox in {Database} is not allowed to read {Count} tables in other schemas, which may have events that are not "
-            + "being sent: {Tables}. To let the outbox check them, run this as their owner: {Grants}")]
+        "The outbox in {Database} is not allowed to read tables in other schemas, which may have events that are not being "
+            + "sent: {Tables} ({Count} in total). To let the outbox check them, run this as their owner: {Grants}")]
     public static partial void StrayTablesUnreadable(ILogger logger, string? database, int count, string tables, string grants);
 
     [LoggerMessage(

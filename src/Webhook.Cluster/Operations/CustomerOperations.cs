@@ -14,16 +14,22 @@ internal sealed class CustomerOperations(
 {
     /// <summary>Creates a portal link. <paramref name="origin"/> is its base URL, unless a public URL is configured.</summary>
     public Task<Result<IssuedLink>> CreateLinkAsync(
-        Caller caller, OperationTarget target, TimeSpan validFor, string origin, CancellationToken cancellation = default) =>
+        Caller caller, OperationTarget target, TimeSpan validFor, string origin, PortalOptions? options = null,
+        CancellationToken cancellation = default) =>
         RunOnCurrentAsync(
-            caller, Operation.CreateLink, target,
-            async view => await links.IssueAsync(view, validFor, await NameOfAsync(caller), origin), cancellation);
+            caller, Operation.CreateLink with { Detail = options?.Actor is { } actor ? $"for {actor}" : null }, target,
+            async view => await links.IssueAsync(view, validFor, await NameOfAsync(caller), origin, options), cancellation);
 
     public Task<Result<IssuedLink>> InviteAsync(
-        Caller caller, string id, TimeSpan validFor, string origin, CancellationToken cancellation = default) =>
+        Caller caller, string id, TimeSpan validFor, string origin, PortalOptions? options = null,
+        CancellationToken cancellation = default) =>
         runner.RunAsync(
-            caller, Operation.CreateLink with { Detail = "invitation" }, id,
-            async () => await links.InviteAsync(id, validFor, await NameOfAsync(caller), origin, cancellation));
+            caller, Operation.CreateLink with { Detail = options?.Actor is { } actor ? $"invitation for {actor}" : "invitation" },
+            id, async () =>
+            {
+                var invitation = new Invitation(id, await NameOfAsync(caller), Revocations: 0) { Options = options };
+                return await links.InviteAsync(invitation, validFor, origin, cancellation);
+            });
 
     public Task<Result<LinksRevoked>> RevokeLinksAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>

@@ -153,13 +153,16 @@ internal sealed class OperationRunner(
         var isCustomer = CustomerSession.IsCustomer(user, id)
             && !(operation.Policy == Policies.Troubleshoot && user.IsInRole(nameof(ApiRole.Helpdesk)));
         var key = (isCustomer ? CustomerSession.GetKeyName(user, id) : user.Identity?.Name) ?? "";
+        var options = isCustomer ? CustomerSession.GetOptions(user, id) : null;
+        var actor = (caller.Invitation is { } used ? used.Options : options)?.Actor;
+        var forActor = actor is null ? "" : $" for {actor}";
         if (caller.Via == Via.Dashboard)
         {
             // The target may be unvalidated user input, so line breaks are removed before logging.
             _log.LogInformation(
                 "{Key} ran {Change} on {Target} in the dashboard{By}: {Result}", key, change,
-                (id.Length > 0 ? id : operation.Detail)?.ReplaceLineEndings(" "), isCustomer ? " (customer portal)" : "",
-                outcome);
+                (id.Length > 0 ? id : operation.Detail)?.ReplaceLineEndings(" "),
+                isCustomer ? $" (customer portal{forActor})" : "", outcome);
         }
 
         if (outcome is not (Done or Stopped or nameof(CommandError.Unavailable)))
@@ -172,10 +175,11 @@ internal sealed class OperationRunner(
         if (caller.Invitation is { } invitation)
         {
             (isCustomer, source) = (true, $"invitation issued by {invitation.IssuedBy}");
-            _log.LogInformation("Invited customer ran {Change} on {Target} ({Detail}): {Result}", change, id, source, result);
+            _log.LogInformation(
+                "Invited customer ran {Change} on {Target} ({Detail}): {Result}", change, id, source + forActor, result);
         }
 
-        var by = isCustomer ? $"the customer ({source ?? key})" : key;
+        var by = isCustomer ? $"the customer ({source ?? key}{forActor})" : key;
         var host = Uri.TryCreate(operation.CallbackUrl, UriKind.Absolute, out var url) ? HostName.ToAscii(url) : null;
         if (host is not null && outcome == Done)
         {
@@ -191,8 +195,10 @@ internal sealed class OperationRunner(
         }
 
         string?[] details = [operation.Detail, host is null ? null : $"host: {host}", source];
+        // The actor stays out of the detail, which can be truncated, and from which a recovery reads the names of settings.
+        var link = actor is null ? AuditEntry.PortalLink : $"{AuditEntry.PortalLink} ({actor})";
         audit.Add(
-            isCustomer ? AuditEntry.PortalLink : key, change, id, string.Join(", ", details.OfType<string>()),
+            isCustomer ? link : key, change, id, string.Join(", ", details.OfType<string>()),
             isConfirmed: outcome == Done, operation.ListDiscarded?.Invoke());
     }
 }

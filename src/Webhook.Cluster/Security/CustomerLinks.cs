@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
@@ -44,6 +45,13 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     /// <summary>A separate purpose for invitations, so that no node can mistake an invitation for a portal link.</summary>
     private const string InvitationPurpose = "Webhook.Subscriptions.Invitation";
 
+    /// <summary>Keeps tokens and cookies short. Their JSON is encrypted, so it needs no escapes for HTML.</summary>
+    internal static readonly JsonSerializerOptions CompactJson = new()
+    {
+        Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
+    };
+
     private readonly ITimeLimitedDataProtector _protector = keys.CreateProtector(Purpose).ToTimeLimitedDataProtector();
 
     private readonly ITimeLimitedDataProtector _contactProtector =
@@ -58,7 +66,7 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     /// <summary>Creates a token for <paramref name="link"/> that contains only letters, digits, <c>-</c> and <c>_</c>.</summary>
     /// <exception cref="CryptographicException">The key ring cannot be read.</exception>
     public string Encrypt(CustomerLink link, DateTimeOffset until) =>
-        (link.Contact is null ? _protector : _contactProtector).Protect(JsonSerializer.Serialize(link), until);
+        (link.Contact is null ? _protector : _contactProtector).Protect(JsonSerializer.Serialize(link, CompactJson), until);
 
     /// <summary>
     /// Decrypts a token and returns its link and expiry time. Returns null if the token is expired, tampered with or malformed.
@@ -72,7 +80,7 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     /// <summary>Creates the token of an invitation link.</summary>
     /// <exception cref="CryptographicException">The key ring cannot be read.</exception>
     public string EncryptInvitation(Invitation invitation, DateTimeOffset until) =>
-        _invitationProtector.Protect(JsonSerializer.Serialize(invitation), until);
+        _invitationProtector.Protect(JsonSerializer.Serialize(invitation, CompactJson), until);
 
     /// <summary>Decrypts an invitation's token. Returns null if the token is expired, tampered with or malformed.</summary>
     public (Invitation Invitation, DateTimeOffset Until)? DecryptInvitation(string pasted) =>
@@ -131,6 +139,9 @@ public sealed record CustomerLink(
     [JsonPropertyName("Contact"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Contact { get; init; }
 
+    [JsonPropertyName("Options")]
+    public PortalOptions? Options { get; init; }
+
     /// <summary>Whether the link still applies: an emailed link is void once the contact address changes.</summary>
     public bool MatchesContact(SubscriptionView view) => Contact is null || Contact == CustomerLinks.HashContact(view);
 }
@@ -149,4 +160,8 @@ public sealed record Invitation(
     /// <summary>How long the customer's portal link lasts after acceptance. Null in older invitations.</summary>
     [JsonPropertyName("ValidFor")]
     public TimeSpan? ValidFor { get; init; }
+
+    /// <summary>Applies to the acceptance, and to the portal link that follows it.</summary>
+    [JsonPropertyName("Options")]
+    public PortalOptions? Options { get; init; }
 }

@@ -29,16 +29,24 @@ internal sealed class SetupCookie(IDataProtectionProvider keys, SecureCookies se
     {
         var secret = Find(context, token)?.Secret ?? WebhookSignature.GenerateSecret();
         var setup = new InvitationSetup(Hash(token), invitation, secret, clock.GetUtcNow());
-        var setups = Read(context).Where(other => other.Token != setup.Token).Append(setup).TakeLast(MaxSetups);
+        var setups = Read(context).Where(other => other.Token != setup.Token).Append(setup).TakeLast(MaxSetups).ToList();
+        while (setups.Count > 1 && Encrypt(setups).Length > SessionCookie.MaxLength)
+        {
+            setups.RemoveAt(0);
+        }
+
         var options = OptionsFor(context);
         options.MaxAge = Lifetime;
-        context.Response.Cookies.Append(Name, _protector.Protect(JsonSerializer.Serialize(setups)), options);
+        context.Response.Cookies.Append(Name, Encrypt(setups), options);
     }
 
     public void Delete(HttpContext context) => context.Response.Cookies.Delete(Name, OptionsFor(context));
 
     private static string Hash(string? token) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token ?? "")).AsSpan(0, 16));
+
+    private string Encrypt(List<InvitationSetup> setups) =>
+        _protector.Protect(JsonSerializer.Serialize(setups, CustomerLinks.CompactJson));
 
     private List<InvitationSetup> Read(HttpContext context)
     {

@@ -15,7 +15,7 @@ namespace Webhook.Cluster.Subscriptions;
 /// </summary>
 public sealed class LinkIssuer(
     SubscriptionClient client, CustomerLinks links, LinkRevocations revocations, RepairBarrier repair, TimeProvider clock,
-    string? publicUrl)
+    DeliveryPolicy policy, string? publicUrl)
 {
     private static readonly TimeSpan RepairTimeout = TimeSpan.FromSeconds(5);
 
@@ -23,27 +23,38 @@ public sealed class LinkIssuer(
         CommandError.Unavailable, null, "The database is unavailable. Retry shortly.");
 
     /// <summary>Issues a portal link, for which the API key <paramref name="issuedBy"/> is accountable.</summary>
-    public Task<Result<IssuedLink>> IssueAsync(SubscriptionView view, TimeSpan validFor, string issuedBy, string requestOrigin) =>
-        CreateLinkAsync(view, null, validFor, issuedBy, requestOrigin);
+    public async Task<Result<IssuedLink>> IssueAsync(
+        SubscriptionView view, TimeSpan validFor, string issuedBy, string requestOrigin, PortalOptions? options = null) =>
+        CheckVersions(options)
+        ?? await CreateLinkAsync(new(view.Id, view.Generation, issuedBy) { Options = options }, validFor, requestOrigin);
 
     /// <summary>
     /// Issues a link to email to the subscription's contact. The link shows only the delivery status until the email address is
     /// verified.
     /// </summary>
     public Task<Result<IssuedLink>> IssueToContactAsync(SubscriptionView view, TimeSpan validFor) =>
-        CreateLinkAsync(view, CustomerLinks.HashContact(view), validFor, "mail", "");
+        CreateLinkAsync(new(view.Id, view.Generation, "mail") { Contact = CustomerLinks.HashContact(view) }, validFor, "");
 
     /// <summary>Issues a portal link for access that a customer already has.</summary>
     public Task<Result<IssuedLink>> ReissueAsync(CustomerLink link, DateTimeOffset expiry, string requestOrigin) =>
         CreateAsync(CustomerLinks.Page, expiry, requestOrigin, until => Task.FromResult(links.Encrypt(link, until)));
 
-    /// <summary>Issues an invitation: a link to a form where the customer creates the subscription.</summary>
+    /// <summary>
+    /// Issues a link to a form where the customer creates the subscription. Adds the lifetime and the current revocation number
+    /// to <paramref name="invitation"/>.
+    /// </summary>
     public async Task<Result<IssuedLink>> InviteAsync(
-        string id, TimeSpan validFor, string issuedBy, string requestOrigin, CancellationToken cancellation)
+        Invitation invitation, TimeSpan validFor, string requestOrigin, CancellationToken cancellation)
     {
+        var id = invitation.SubscriptionId;
         if (Ids.CheckSubscriptionId(id) is { } error)
         {
             return new CommandRejected(CommandError.Invalid, "id", error);
+        }
+
+        if (CheckVersions(invitation.Options) is { } upgrading)
+        {
+            return upgrading;
         }
 
         return await client.AskAsync(new GetSubscription(id), cancellation) switch
@@ -53,7 +64,7 @@ public sealed class LinkIssuer(
                 {
                     await revocations.RecordInvitationAsync(id, cancellation);
                     return links.EncryptInvitation(
-                        new Invitation(id, issuedBy, await ReadRevocationsAsync(id)) { ValidFor = validFor }, until);
+                        invitation with { Revocations = await ReadRevocationsAsync(id), ValidFor = validFor }, until);
                 }),
             { Rejection: { } rejected } => rejected,
             { Value.Phase: Phase.Cancelled } => new CommandRejected(
@@ -91,11 +102,18 @@ public sealed class LinkIssuer(
         }
     }
 
-    private Task<Result<IssuedLink>> CreateLinkAsync(
-        SubscriptionView view, string? contact, TimeSpan validFor, string issuedBy, string requestOrigin) =>
-        CreateAsync(CustomerLinks.Page, clock.GetUtcNow() + validFor, requestOrigin, async until => links.Encrypt(
-            new CustomerLink(view.Id, view.Generation, issuedBy, await ReadRevocationsAsync(view.Id)) { Contact = contact },
-            until));
+    // compat: 0.22
+    /// <summary>An older node opens the link, but leaves its actor out of the audit log.</summary>
+    private CommandRejected? CheckVersions(PortalOptions? options) =>
+        options is not null && policy.HasOlderMember()
+            ? new CommandRejected(
+                CommandError.Conflict, options.Actor is null ? PortalOptions.ReturnUrlField : PortalOptions.ActorField,
+                "A return URL or an actor needs version 0.23.0 or later on every node. Retry when the upgrade is complete.")
+            : null;
+
+    private Task<Result<IssuedLink>> CreateLinkAsync(CustomerLink link, TimeSpan validFor, string requestOrigin) =>
+        CreateAsync(CustomerLinks.Page, clock.GetUtcNow() + validFor, requestOrigin, async until =>
+            links.Encrypt(link with { Revocations = await ReadRevocationsAsync(link.SubscriptionId) }, until));
 
     /// <summary>
     /// An earlier revocation that is repeated after a failover would end the new link too. If the repair takes too long, a link

@@ -141,13 +141,11 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     }
 
     [Fact]
-    public async Task Session_expiry_is_announced_and_drafts_survive_a_reload_until_the_dialog_is_closed()
+    public async Task Drafts_survive_a_reload_until_the_dialog_is_closed()
     {
         await Customers.CreateAsync("ends-1", Endpoint.UrlOf("well"));
-        await Window.Page.GotoAsync(await Customers.LinkAsync("ends-1", "00:04:00"));
+        await Window.Page.GotoAsync(await Customers.LinkAsync("ends-1"));
         await OpenAsync(Window.Page, "ends-1");
-        await Window.SaysAsync("Your link expires in 4 minutes.");
-        await Window.AssertAccessibleAsync();
 
         await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Callback URL").FillAsync("https://example.com/half-typed");

@@ -82,19 +82,22 @@ public sealed class SessionTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, 60, null)]
-    [InlineData(1, 4, "hash")]
-    [InlineData(2, 60, "hash")]
-    public void An_emailed_link_replaces_the_session_of_a_portal_link_only_if_that_link_is_ending(
-        int generation, int minutesLeft, string? expected)
+    [InlineData(1, 600, 56, null, 60)]
+    [InlineData(1, 1, 10, null, 50)]
+    [InlineData(1, 1, 56, "hash", 60)]
+    [InlineData(2, 600, 10, "hash", 60)]
+    public void An_emailed_link_replaces_the_session_of_a_portal_link_only_if_that_session_is_ending(
+        int generation, int linkMinutes, int minutesPassed, string? expected, int minutesLeft)
     {
-        var now = DateTimeOffset.UtcNow;
-        var portal = CustomerSession.Create(new CustomerLink("customer-1", 1, "ops"), now.AddMinutes(minutesLeft), now);
+        var opened = DateTimeOffset.UnixEpoch;
+        var now = opened.AddMinutes(minutesPassed);
+        var portal = CustomerSession.Create(new CustomerLink("customer-1", 1, "ops"), opened.AddMinutes(linkMinutes), opened);
         var emailed = new CustomerLink("customer-1", generation, "mail") { Contact = "hash" };
 
         var session = CustomerSession.Open(new ClaimsPrincipal(portal), emailed, now.AddDays(30), now);
 
         Assert.Equal(expected, CustomerSession.GetLink(session)!.Contact);
+        Assert.Equal(now.AddMinutes(minutesLeft), Session.GetExpiry(session));
     }
 
     [Fact]
@@ -185,14 +188,14 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public void Customer_session_is_never_extended_past_the_link_expiry()
+    public void Customer_session_is_extended_only_while_its_link_is_valid_and_keeps_its_options()
     {
-        var link = new CustomerLink("customer-1", 1, "ops", 3);
+        var link = new CustomerLink("customer-1", 1, "ops", 3) { Options = new("https://app.example.com/", "ann") };
         var now = _clock.GetUtcNow();
         var ends = now.AddMinutes(90);
         var next = CustomerSession.Extend(CustomerSession.Create(link, ends, now), now.AddMinutes(58))!;
-        Assert.Equal((link, ends), (CustomerSession.GetLink(next), Session.GetExpiry(next)));
-        Assert.Null(CustomerSession.Extend(next, now.AddMinutes(89)));
+        Assert.Equal((link, now.AddMinutes(118)), (CustomerSession.GetLink(next), Session.GetExpiry(next)));
+        Assert.Null(CustomerSession.Extend(next, ends));
     }
 
     [Fact]
@@ -209,14 +212,14 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public void A_customers_session_ends_after_an_hour_or_with_its_link_and_has_no_role()
+    public void A_customers_session_lasts_an_hour_however_soon_its_link_expires_and_has_no_role()
     {
         var now = _clock.GetUtcNow();
         var link = new CustomerLink("customer-1", 2, "ops");
         var session = CustomerSession.Create(link, now.AddDays(7), now);
         Assert.Equal(link, CustomerSession.GetLink(session));
         Assert.Equal(now.AddHours(1), Session.GetExpiry(session));
-        Assert.Equal(now.AddMinutes(3), Session.GetExpiry(CustomerSession.Create(link, now.AddMinutes(3), now)));
+        Assert.Equal(now.AddHours(1), Session.GetExpiry(CustomerSession.Create(link, now.AddMinutes(1), now)));
         Assert.DoesNotContain(session.Claims, claim => claim.Type == ClaimTypes.Role);
         Assert.Null(CustomerSession.GetLink(new ClaimsIdentity()));
     }

@@ -114,6 +114,16 @@ internal static class JsonBody
         return flag || value.ValueKind is JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.False;
     }
 
+    /// <summary>Reads a string field, which may be missing or null.</summary>
+    /// <returns>False if the field has another type.</returns>
+    public static bool TryReadOptionalText(JsonElement body, string field, out string? text)
+    {
+        text = null;
+        return !body.TryGetProperty(field, out var value)
+            || value.ValueKind == JsonValueKind.Null
+            || TryReadText(value, out text);
+    }
+
     /// <summary>
     /// Reads a JSON string. Returns false for other types, and for a string with a lone surrogate, which parses but cannot be
     /// decoded.

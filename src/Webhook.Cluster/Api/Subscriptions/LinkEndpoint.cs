@@ -17,6 +17,8 @@ internal static class LinkEndpoint
     private const string Field = "valid_for";
     private const string InviteField = "invite";
 
+    private static readonly string[] TextFields = [PortalOptions.ReturnUrlField, PortalOptions.ActorField];
+
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/link", CreateAsync)
@@ -39,16 +41,16 @@ internal static class LinkEndpoint
 
     private static async Task<IResult> CreateAsync(string id, HttpContext context, Caller caller, CustomerOperations customers)
     {
-        var (validFor, isInvitation, problem) = await ReadAsync(context);
-        if (problem is not null)
+        var (request, problem) = await ReadAsync(context);
+        if (request is not var (validFor, isInvitation, options))
         {
-            return problem;
+            return problem!;
         }
 
         var origin = UriHelper.BuildAbsolute(context.Request.Scheme, context.Request.Host, context.Request.PathBase);
         var reply = isInvitation
-            ? await customers.InviteAsync(caller, id, validFor, origin, context.RequestAborted)
-            : await customers.CreateLinkAsync(caller, id, validFor, origin, context.RequestAborted);
+            ? await customers.InviteAsync(caller, id, validFor, origin, options, context.RequestAborted)
+            : await customers.CreateLinkAsync(caller, id, validFor, origin, options, context.RequestAborted);
         return ApiResults.From(reply, issued => Results.Ok(new LinkView(issued.Link, issued.ValidUntil)));
     }
 
@@ -56,31 +58,49 @@ internal static class LinkEndpoint
         string id, Caller caller, CustomerOperations customers, CancellationToken cancellation) =>
         ApiResults.From(await customers.RevokeLinksAsync(caller, id, cancellation), _ => Results.NoContent());
 
-    private static async Task<(TimeSpan ValidFor, bool IsInvitation, IResult? Problem)> ReadAsync(HttpContext context)
+    private static async Task<(LinkRequest? Request, IResult? Problem)> ReadAsync(HttpContext context)
     {
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
         {
-            return (CustomerLinks.DefaultLifetime, false, null);
+            return (new LinkRequest(CustomerLinks.DefaultLifetime), null);
         }
 
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, Field, InviteField);
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, [Field, InviteField, .. TextFields]);
         if (problem is not null)
         {
-            return (default, false, problem);
+            return (null, problem);
         }
 
         if (!JsonBody.TryReadFlag(body, InviteField, out var isInvitation))
         {
-            return (default, false, Problem.Invalid(InviteField, "Expected true or false."));
+            return (null, Problem.Invalid(InviteField, "Expected true or false."));
         }
 
+        Dictionary<string, string?> texts = [];
+        foreach (var field in TextFields)
+        {
+            if (!JsonBody.TryReadOptionalText(body, field, out var text))
+            {
+                return (null, Problem.Invalid(field, "Expected a string."));
+            }
+
+            texts[field] = text;
+        }
+
+        var (options, rejection) = PortalOptions.Parse(texts[PortalOptions.ReturnUrlField], texts[PortalOptions.ActorField]);
+        if (rejection is not null)
+        {
+            return (null, Problem.From(rejection));
+        }
+
+        var request = new LinkRequest(CustomerLinks.DefaultLifetime, isInvitation, options);
         if (!body.TryGetProperty(Field, out var value) || value.ValueKind == JsonValueKind.Null)
         {
-            return (CustomerLinks.DefaultLifetime, isInvitation, null);
+            return (request, null);
         }
 
         var (validFor, invalid) = Parse(value);
-        return (validFor, isInvitation, invalid);
+        return invalid is null ? (request with { ValidFor = validFor }, null) : (null, invalid);
     }
 
     private static (TimeSpan ValidFor, IResult? Problem) Parse(JsonElement value)
@@ -100,7 +120,11 @@ internal static class LinkEndpoint
     /// <summary>Options for a new customer portal link. The body is optional.</summary>
     /// <param name="ValidFor">How long the link is valid, as <c>[days.]hours:minutes:seconds</c>.</param>
     /// <param name="Invite">Whether to invite the customer to create a subscription that does not exist yet.</param>
-    private sealed record LinkBody(string? ValidFor = null, bool? Invite = null);
+    /// <param name="ReturnUrl">The `http` or `https` URL that the portal links back to, with up to 1,000 characters.</param>
+    /// <param name="Actor">Who gets the link, in up to 100 characters. The audit log names this person.</param>
+    private sealed record LinkBody(string? ValidFor = null, bool? Invite = null, string? ReturnUrl = null, string? Actor = null);
+
+    private sealed record LinkRequest(TimeSpan ValidFor, bool IsInvitation = false, PortalOptions? Options = null);
 
     /// <summary>A customer portal link.</summary>
     /// <param name="Link">Share it only with the customer: anyone who has the link gets the customer's access.</param>

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Text.Json;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
@@ -110,26 +109,18 @@ internal static class SettingsEndpoints
             return problem;
         }
 
-        if (!TryRead(body, TypeField, out var type))
+        if (!JsonBody.TryReadOptionalText(body, TypeField, out var type))
         {
             return Problem.Invalid(TypeField, "Expected the name of an event type as a string.");
         }
 
-        return !TryRead(body, TransformationField, out var expression)
+        return !JsonBody.TryReadOptionalText(body, TransformationField, out var expression)
                 ? Problem.Invalid(TransformationField, "Expected a JMESPath expression as a string.")
-            : !TryRead(body, EventField, out var eventId)
+            : !JsonBody.TryReadOptionalText(body, EventField, out var eventId)
                 ? Problem.Invalid(EventField, "Expected an event id as a string. Omit it to use the sample payload.")
             : ApiResults.From(await events.PreviewAsync(
                 caller, id, expression, string.IsNullOrEmpty(eventId) ? null : eventId, context.RequestAborted,
                 string.IsNullOrEmpty(type) ? null : type));
-    }
-
-    private static bool TryRead(JsonElement body, string field, out string? text)
-    {
-        text = null;
-        return !body.TryGetProperty(field, out var value)
-            || value.ValueKind == JsonValueKind.Null
-            || JsonBody.TryReadText(value, out text);
     }
 
     /// <summary>A payload transformation to preview.</summary>

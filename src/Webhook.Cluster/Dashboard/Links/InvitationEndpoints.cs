@@ -157,7 +157,10 @@ internal static class InvitationEndpoints
             return null;
         }
 
-        var link = new CustomerLink(view.Id, view.Generation, invitation.IssuedBy, invitation.Revocations);
+        var link = new CustomerLink(view.Id, view.Generation, invitation.IssuedBy, invitation.Revocations)
+        {
+            Options = invitation.Options,
+        };
         if (!visit.Context.User.IsInRole(nameof(ApiRole.Operator)))
         {
             await Session.AddAsync(visit.Context, CustomerSession.Create(link, until, now));
@@ -214,10 +217,12 @@ internal static class InvitationEndpoints
 
     /// <summary>
     /// Returns the link behind this browser's session, for a customer whose page reloaded before the link was saved. The session
-    /// may come from a link that expires before the invitation, so the invitation's expiry does not apply.
+    /// may come from a link that expires before the invitation, so the invitation's expiry does not apply. Returns null if
+    /// the session has outlived its link.
     /// </summary>
     private static async Task<IssuedLink?> SessionLinkAsync(Visit visit, SubscriptionView view) =>
         CustomerSession.Find(visit.Context.User, view.Id) is { } session && CustomerSession.GetLinkExpiry(session) is { } until
+            && until > visit.Clock.GetUtcNow()
             ? await ReissueAsync(visit, CustomerSession.GetLink(session)!, until)
             : null;
 

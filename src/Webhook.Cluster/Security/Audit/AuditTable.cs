@@ -101,7 +101,10 @@ public sealed class AuditTable(Database database) : IExpiringTable
 }
 
 /// <summary>An audit log entry: a change and who made it.</summary>
-/// <param name="By">The name of the API key or user, or <c>customer's link</c> for a change made in the customer portal.</param>
+/// <param name="By">
+/// The name of the API key or user, or <c>customer's link</c> for a change made in the customer portal. If the link has an
+/// <c>actor</c>, that follows in parentheses.
+/// </param>
 /// <param name="Change">The action, such as <c>pause</c>.</param>
 /// <param name="Subscription">The affected subscription; null if the change affected none or several.</param>
 /// <param name="Detail">More about the change, such as an event id or the changed fields; null if there is none.</param>

@@ -9,7 +9,7 @@ namespace Webhook.Cluster.Security;
 /// </summary>
 internal static class CustomerSession
 {
-    /// <summary>How long a session lasts after the link is opened. A session never outlives its link.</summary>
+    /// <summary>How long a session lasts after the link is opened, however soon the link expires.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     private const string SubscriptionClaim = "subscription";
@@ -18,6 +18,8 @@ internal static class CustomerSession
     private const string RevocationsClaim = "revocations";
     private const string LinkExpiryClaim = "link_end";
     private const string ContactClaim = "contact";
+    private const string ReturnUrlClaim = "return_url";
+    private const string ActorClaim = "actor";
     private const string UncheckedClaim = "unchecked";
 
     public static ClaimsIdentity Create(CustomerLink link, DateTimeOffset linkExpiry, DateTimeOffset now) => new(
@@ -29,25 +31,29 @@ internal static class CustomerSession
             new Claim(IssuerClaim, link.IssuedBy),
             new Claim(RevocationsClaim, link.Revocations.ToString(CultureInfo.InvariantCulture)),
             Session.TimeClaim(LinkExpiryClaim, linkExpiry),
-            Session.ExpiryClaim(now + Lifetime < linkExpiry ? now + Lifetime : linkExpiry),
-            .. link.Contact is { } contact ? [new Claim(ContactClaim, contact)] : Array.Empty<Claim>(),
+            Session.ExpiryClaim(now + Lifetime),
+            .. OptionalClaim(ContactClaim, link.Contact),
+            .. OptionalClaim(ReturnUrlClaim, link.Options?.ReturnUrl),
+            .. OptionalClaim(ActorClaim, link.Options?.Actor),
         ],
         Session.SchemeName);
 
     /// <summary>
-    /// Creates the session for a link that <paramref name="user"/> has opened. An emailed link renews the session of a portal
-    /// link instead of replacing it, because only that session survives a change of the contact address.
+    /// Creates the session for a link that <paramref name="user"/> has opened. An emailed link does not replace the session
+    /// of a portal link, because only that session has the link's options, and survives a change of the contact address.
     /// </summary>
     public static ClaimsIdentity Open(ClaimsPrincipal user, CustomerLink link, DateTimeOffset linkExpiry, DateTimeOffset now)
     {
         if (link.Contact is not null
             && Find(user, link.SubscriptionId) is { } session
             && GetLink(session) is { Contact: null } portalLink
-            && (portalLink.Generation, portalLink.Revocations) == (link.Generation, link.Revocations)
-            && GetLinkExpiry(session) is { } portalExpiry
-            && portalExpiry - now > Session.ExpiryWarning)
+            && (portalLink.Generation, portalLink.Revocations) == (link.Generation, link.Revocations))
         {
-            return Create(portalLink, portalExpiry, now);
+            var kept = Extend(session, now) ?? Mark(session, isUnchecked: false);
+            if (Session.GetExpiry(kept) - now > Session.ExpiryWarning)
+            {
+                return kept;
+            }
         }
 
         return Create(link, linkExpiry, now);
@@ -65,8 +71,13 @@ internal static class CustomerSession
                 GetNumber(session, RevocationsClaim))
             {
                 Contact = session.FindFirst(ContactClaim)?.Value,
+                Options = PortalOptions.Create(session.FindFirst(ReturnUrlClaim)?.Value, session.FindFirst(ActorClaim)?.Value),
             }
             : null;
+
+    /// <summary>Returns the options of the link that <paramref name="user"/> has opened for the subscription, if any.</summary>
+    public static PortalOptions? GetOptions(ClaimsPrincipal user, string? subscription) =>
+        Find(user, subscription) is { } session ? GetLink(session)!.Options : null;
 
     /// <summary>
     /// Returns the customer session that <paramref name="user"/> has for <paramref name="subscription"/>, or null.
@@ -80,16 +91,16 @@ internal static class CustomerSession
 
     /// <summary>
     /// Creates the replacement for <paramref name="session"/> when the customer chooses to stay signed in. Returns null if the
-    /// link expires together with the session.
+    /// link has expired.
     /// </summary>
     public static ClaimsIdentity? Extend(ClaimsIdentity session, DateTimeOffset now) =>
-        CanExtend(session) ? Create(GetLink(session)!, GetLinkExpiry(session)!.Value, now) : null;
+        CanExtend(session, now) ? Create(GetLink(session)!, GetLinkExpiry(session)!.Value, now) : null;
 
     /// <summary>Returns when the link that <paramref name="session"/> was opened with expires.</summary>
     public static DateTimeOffset? GetLinkExpiry(ClaimsIdentity session) => Session.GetTime(session, LinkExpiryClaim);
 
-    /// <summary>Whether the link expires later than <paramref name="session"/>.</summary>
-    public static bool CanExtend(ClaimsIdentity session) => GetLinkExpiry(session) > Session.GetExpiry(session);
+    /// <summary>Whether the link of <paramref name="session"/> is still valid.</summary>
+    public static bool CanExtend(ClaimsIdentity session, DateTimeOffset now) => GetLinkExpiry(session) > now;
 
     /// <summary>
     /// Returns the name of the key that is accountable for an action of <paramref name="user"/> on <paramref name="target"/>: an
@@ -119,6 +130,8 @@ internal static class CustomerSession
         var claims = session.Claims.Where(claim => claim.Type != UncheckedClaim);
         return new ClaimsIdentity(isUnchecked ? claims.Append(new Claim(UncheckedClaim, "")) : claims, Session.SchemeName);
     }
+
+    private static Claim[] OptionalClaim(string type, string? value) => value is null ? [] : [new Claim(type, value)];
 
     // old data: 0.3
     /// <summary>Returns 0 if the claim is missing. Sessions created by version 0.3.0 have no revocation count.</summary>

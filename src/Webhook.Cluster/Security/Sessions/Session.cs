@@ -29,7 +29,7 @@ internal static class Session
     /// <summary>How long a request waits for the database to check or end a session.</summary>
     public static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Limits the size of the cookie, which is sent with every request. The oldest link session is evicted.</summary>
+    /// <summary>Beyond this number, or if the cookie gets too large, the oldest link session is evicted.</summary>
     private const int MaxLinks = 10;
 
     private const string FingerprintClaim = "key";
@@ -108,12 +108,15 @@ internal static class Session
         }
 
         others.Add(session);
+        var staff = others.FindAll(identity => CustomerSession.GetLink(identity) is null);
+        var links = others.Except(staff).TakeLast(MaxLinks).ToList();
+        while (links.Count > 1 && !SessionCookie.Fits(context, new ClaimsPrincipal([.. staff, .. links])))
+        {
+            links.RemoveAt(0);
+        }
+
         // The staff session goes first, because the first identity provides the user's name.
-        await context.SignInAsync(
-            SchemeName,
-            new ClaimsPrincipal(
-                others.Where(identity => CustomerSession.GetLink(identity) is null)
-                    .Concat(others.Where(identity => CustomerSession.GetLink(identity) is not null).TakeLast(MaxLinks))));
+        await context.SignInAsync(SchemeName, new ClaimsPrincipal([.. staff, .. links]));
     }
 
     private static ClaimsIdentity CreateIdentity(KnownKey key, string id, DateTimeOffset end) => new(

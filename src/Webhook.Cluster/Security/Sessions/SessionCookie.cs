@@ -1,7 +1,9 @@
 using System.IO.Compression;
+using System.Security.Claims;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.Extensions.Options;
 
 namespace Webhook.Cluster.Security;
 
@@ -11,6 +13,9 @@ namespace Webhook.Cluster.Security;
 /// </summary>
 internal static class SessionCookie
 {
+    /// <summary>By default, nginx allows 4 KB for all headers of a response.</summary>
+    public const int MaxLength = 3000;
+
     private const string ReloadSeconds = "5";
 
     public static void Configure(
@@ -45,6 +50,25 @@ internal static class SessionCookie
         options.ForwardAuthenticate = keys.IsEmpty ? ApiKeyHandler.SchemeName : null;
     }
 
+    /// <summary>Whether a cookie with these sessions stays within <see cref="MaxLength"/>.</summary>
+    public static bool Fits(HttpContext context, ClaimsPrincipal user) =>
+        GetOptions(context).TicketDataFormat.Protect(new AuthenticationTicket(user, Session.SchemeName)).Length <= MaxLength;
+
+    /// <summary>Returns the cookie's sessions, including those that have ended. They must grant nothing.</summary>
+    public static ClaimsPrincipal ReadUnvalidated(HttpContext context)
+    {
+        var options = GetOptions(context);
+        var cookie = options.CookieManager.GetRequestCookie(context, options.Cookie.Name!);
+        return options.TicketDataFormat.Unprotect(cookie)?.Principal ?? new ClaimsPrincipal();
+    }
+
+    /// <summary>Returns the subscription whose page is <paramref name="path"/>, if the cookie has or had its session.</summary>
+    public static string? FindSubscription(ClaimsPrincipal sessions, string? path) =>
+        CustomerSession.GetSubscriptions(sessions).FirstOrDefault(id => path?.TrimEnd('.') == $"/subscriptions/{id}");
+
+    private static CookieAuthenticationOptions GetOptions(HttpContext context) =>
+        context.RequestServices.GetRequiredService<IOptionsMonitor<CookieAuthenticationOptions>>().Get(Session.SchemeName);
+
     private static Task DenyAsync(RedirectContext<CookieAuthenticationOptions> context)
     {
         if (CustomerSession.IsPortalUnavailable(context.HttpContext.User))
@@ -68,14 +92,8 @@ internal static class SessionCookie
     /// Whether the cookie has an expired or revoked portal session for this page. Customers have no API key, so they are
     /// redirected to the link page instead of the sign-in page.
     /// </summary>
-    private static bool HadPortalSession(RedirectContext<CookieAuthenticationOptions> context)
-    {
-        var cookie = context.Options.CookieManager.GetRequestCookie(context.HttpContext, context.Options.Cookie.Name!);
-        return cookie is not null
-            && context.Options.TicketDataFormat.Unprotect(cookie)?.Principal is { } before
-            && CustomerSession
-                .GetSubscriptions(before).Any(id => context.Request.Path.Value?.TrimEnd('.') == $"/subscriptions/{id}");
-    }
+    private static bool HadPortalSession(RedirectContext<CookieAuthenticationOptions> context) =>
+        FindSubscription(ReadUnvalidated(context.HttpContext), context.Request.Path.Value) is not null;
 
     private static Task RedirectToLink(RedirectContext<CookieAuthenticationOptions> context)
     {

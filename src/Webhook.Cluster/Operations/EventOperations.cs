@@ -94,7 +94,8 @@ internal sealed class EventOperations(
             if (type is not null && view.Selection.Prepare(id, payload.Value).Type is var actual && actual != type)
             {
                 return new CommandRejected(
-                    CommandError.Invalid, EventType.Field, $"The event has the type {actual}. Choose an event of the type {type}.");
+                    CommandError.Invalid, EventType.Field,
+                    $"The event has the type {actual}. Choose an event of the type {type}.");
             }
 
             return await transformations.PreviewAsync(policy, view, expression, payload.Value, eventId, cancellation);

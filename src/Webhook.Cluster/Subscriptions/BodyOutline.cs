@@ -27,8 +27,8 @@ internal sealed class BodyOutline
             return null;
         }
 
-        return new BodyOutline(
-            first.ToDictionary(field => field.Key, field => second.GetValueOrDefault(field.Key) == field.Value ? field.Value : null));
+        return new BodyOutline(first.ToDictionary(
+            field => field.Key, field => second.GetValueOrDefault(field.Key) == field.Value ? field.Value : null));
 
         Dictionary<string, string?>? Read(ReadOnlyMemory<byte> payload)
         {

@@ -155,7 +155,8 @@ public sealed class SelectionReview(TransformationScheduler scheduler, DeliveryP
 /// <param name="Label">The type's <see cref="TypeSelection.LabelOf"/>.</param>
 internal sealed record OwnExpression(string Type, string Field, string Text, string? Label)
 {
-    public bool IsNewIn(TypeSelection old) => Text != (Field == FilterField ? old.For(Type).Filter : old.For(Type).Transformation);
+    public bool IsNewIn(TypeSelection old) =>
+        Text != (Field == FilterField ? old.For(Type).Filter : old.For(Type).Transformation);
 }
 
 /// <summary>Why a change of event types or expressions is unlikely to work.</summary>

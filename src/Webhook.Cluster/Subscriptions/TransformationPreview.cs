@@ -84,7 +84,7 @@ internal static class TransformationPreview
 /// <param name="Position">The 1-based character position of the error in the expression, or null if unknown.</param>
 public sealed record Preview(JsonElement? Result, string? Error, int? Position)
 {
-    /// <summary>True if the catalog has no example of the type, so that the expression was not tried. Omitted otherwise.</summary>
+    /// <summary>True if the type has no example, so that the expression was not tried. Omitted otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool NoExample { get; init; }
 }

@@ -43,7 +43,8 @@ internal static class SelectionRules
                 return Invalid(Field, problem);
             }
 
-            if ((SettingsRules.CheckFilter(entry?.Filter) ?? SettingsRules.CheckTransformation(entry?.Transformation)) is { } error)
+            var error = SettingsRules.CheckFilter(entry?.Filter) ?? SettingsRules.CheckTransformation(entry?.Transformation);
+            if (error is not null)
             {
                 return error with { Field = FieldOf(type, error.Field!), Detail = $"{type}: {error.Detail}" };
             }
@@ -180,7 +181,10 @@ internal static class SelectionRules
     }
 
     // old data: 0.22
-    /// <summary>Without lessons, such a request would change nothing, although it used to remove every type's expression.</summary>
+    /// <summary>
+    /// Whether the request removes a shared expression, as a script for 0.22.0 would. If lessons are unselected, that would
+    /// silently change nothing.
+    /// </summary>
     private static bool RemovesShared(TypeSelection old, SettingsChange change)
     {
         if (!old.IsShared)
@@ -189,7 +193,8 @@ internal static class SelectionRules
         }
 
         var shared = old.For(old.Types[0]);
-        return new TypeExpressions(change.Filter.Or(shared.Filter), change.Transformation.Or(shared.Transformation)).Trim() != shared;
+        var requested = new TypeExpressions(change.Filter.Or(shared.Filter), change.Transformation.Or(shared.Transformation));
+        return requested.Trim() != shared;
     }
 
     /// <summary>The request's own fields, completed with the stored values of the missing ones.</summary>
@@ -199,7 +204,7 @@ internal static class SelectionRules
         var request = new JsonObject();
         if (change.EventTypes.IsGiven)
         {
-            request[EventTypeList.Field] = changed.List is { } list ? new JsonArray([.. list.Select(type => (JsonNode)type)]) : null;
+            request[EventTypeList.Field] = JsonSerializer.SerializeToNode(changed.List?.ToArray());
         }
 
         if (change.WithoutLessons)

@@ -45,7 +45,9 @@ public sealed record FilterResults
 
     /// <summary>The results of the filter that was changed last. Among several, those with the oldest missed events.</summary>
     internal FilterResults LatestChange => (Types?.Values ?? []).Prepend(this)
-        .OrderByDescending(results => results.ChangedAt).ThenBy(results => results.MissedSince ?? DateTimeOffset.MaxValue).First();
+        .OrderByDescending(results => results.ChangedAt)
+        .ThenBy(results => results.MissedSince ?? DateTimeOffset.MaxValue)
+        .First();
 
     /// <summary>The earliest <see cref="NothingPassedSince"/> of a subscription that has the problem.</summary>
     internal static DateTimeOffset NothingPassedIn(Commands.SubscriptionView view) =>
@@ -119,7 +121,8 @@ public sealed record FilterResults
 
             // Passes are not counted while there is no filter.
             var hasDeliveredUnfiltered = entry.Filter is null && state.DeliveredAt >= previous?.ChangedAt;
-            return new FilterResults { ChangedAt = at, MissedSince = hasDeliveredUnfiltered ? null : previous?.NothingPassedSince };
+            var missedSince = hasDeliveredUnfiltered ? null : previous?.NothingPassedSince;
+            return new FilterResults { ChangedAt = at, MissedSince = missedSince };
         }
     }
 

@@ -11,7 +11,8 @@ internal sealed class ExpressionSurface : Surface
 {
     private const long Budget = WorkMeter.TransformationBudget;
 
-    private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), AllowHttp: false);
+    private static readonly DeliveryPolicy Policy =
+        new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), AllowHttp: false);
 
     /// <summary>Work that grows faster than its input only shows on long values.</summary>
     private static readonly byte[] LongPayload = Encoding.UTF8.GetBytes($$"""

@@ -158,7 +158,8 @@ public sealed class EventTypeTests(SharedNode shared) : IClassFixture<SharedNode
 
     private Task<JsonElement> SelectAsync(string id, params string[]? types) =>
         Node.OkAsync(
-            HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(new { event_types = types, without_lessons = true }));
+            HttpMethod.Put, $"/v1/subscriptions/{id}",
+            JsonSerializer.Serialize(new { event_types = types, without_lessons = true }));
 
     private Task<(HttpStatusCode Status, JsonElement Body)> SendAsync(string id, string eventId, string payload) =>
         Node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", payload, eventId);

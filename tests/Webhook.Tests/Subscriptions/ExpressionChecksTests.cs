@@ -12,7 +12,8 @@ public sealed class ExpressionChecksTests
 {
     private const long Budget = WorkMeter.TransformationBudget;
 
-    private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), AllowHttp: false);
+    private static readonly DeliveryPolicy Policy =
+        new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), AllowHttp: false);
 
     [Fact]
     public Task Any_expression_is_evaluated_previewed_and_checked_with_bounded_work() => CheckAsync(Enumerable.Range(0, 40));

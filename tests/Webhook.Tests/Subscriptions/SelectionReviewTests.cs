@@ -18,7 +18,8 @@ public sealed class SelectionReviewTests(SharedNode shared) : IClassFixture<Shar
     private const string Passed = "score_percent >= `80`";
 
     private static readonly byte[] Example =
-        """{"type":"course.completed","timestamp":"2026-03-01T09:30:00Z","user":{"id":"1","name":"A"},"data":{"id":3}}"""u8.ToArray();
+        """{"type":"course.completed","timestamp":"2026-03-01T09:30:00Z","user":{"id":"1","name":"A"},"data":{"id":3}}"""u8
+            .ToArray();
 
     private ApiNode Node => shared.Node;
 
@@ -87,7 +88,8 @@ public sealed class SelectionReviewTests(SharedNode shared) : IClassFixture<Shar
     {
         var warnings = await WarnAsync(WithEntry(Course, null, course) with { Transformation = lesson });
 
-        Assert.Equal(warns ? [true] : [], warnings.Select(text => text.Contains($"{Course}, {Lesson} apart", StringComparison.Ordinal)));
+        Assert.Equal(
+            warns ? [true] : [], warnings.Select(text => text.Contains($"{Course}, {Lesson} apart", StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -149,7 +151,10 @@ public sealed class SelectionReviewTests(SharedNode shared) : IClassFixture<Shar
     private Task<CommandRejected?> CheckAsync(SettingsChange change) => Review.CheckAsync("customer-1", null, change, default);
 
     private async Task<List<string>> WarnAsync(SettingsChange change) =>
-        [.. SelectionReview.Describe(await Review.WarnAsync("customer-1", null, change, default), default(TypeSelection).After(change))];
+    [
+        .. SelectionReview.Describe(
+            await Review.WarnAsync("customer-1", null, change, default), default(TypeSelection).After(change)),
+    ];
 
     private Task<JsonElement> PutAsync(string id, object change) =>
         Node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(change));

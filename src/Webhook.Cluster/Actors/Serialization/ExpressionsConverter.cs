@@ -24,7 +24,7 @@ internal sealed class ExpressionsConverter : JsonConverter<IReadOnlyDictionary<s
         {
             if (value.ValueKind == JsonValueKind.Number)
             {
-                return texts.ElementAtOrDefault(value.GetInt32()) ?? throw new JsonException("The expression's index is unknown.");
+                return texts.ElementAtOrDefault(value.GetInt32()) ?? throw new JsonException("Unknown expression index.");
             }
 
             var text = value.GetString();

@@ -177,8 +177,8 @@ public sealed class EventTypeTests
     }
 
     private static object? Select(TestSubscription subscription, string? list) =>
-        subscription.Do(
-            new PutSubscription(TestSubscription.Id, SettingsChange.None with { EventTypes = list, WithoutLessons = true }, null));
+        subscription.Do(new PutSubscription(
+            TestSubscription.Id, SettingsChange.None with { EventTypes = list, WithoutLessons = true }, null));
 
     private static void AssertUnselected(Receipt? receipt) =>
         Assert.True(receipt is Rejected { Reason: RejectReason.NoSubscription, Field: "type" }, $"{receipt}");

@@ -20,7 +20,8 @@ public sealed class TypeSelectionTests
     private static readonly TypeSelection Shared = new([Course, Lesson], "shared filter", "shared body");
 
     private static readonly TypeSelection Separate = default(TypeSelection).After(
-        Types(Both).WithEntries(Entry(Course, OfCourses)) with { Filter = OfLessons.Filter, Transformation = OfLessons.Transformation });
+        Types(Both).WithEntries(Entry(Course, OfCourses))
+            with { Filter = OfLessons.Filter, Transformation = OfLessons.Transformation });
 
     [Fact]
     public void A_list_that_unselects_lessons_must_say_so_unless_it_creates_the_subscription()
@@ -174,7 +175,8 @@ public sealed class TypeSelectionTests
         };
         var subscription = TestSubscription.Active(policy: policy);
         subscription.Endpoint = _ => End.Ok;
-        var entries = new Dictionary<string, TypeExpressions?> { [Course] = new("LeftOut", null), [Assigned] = new("Failed", null) };
+        var entries = Entry(Course, new("LeftOut", null));
+        entries[Assigned] = new("Failed", null);
         Put(subscription, Types($"{Both} {Assigned}").WithEntries(entries) with { Filter = "Passed" });
 
         for (var i = 0; i < 10; i++)

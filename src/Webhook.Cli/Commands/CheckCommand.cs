@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cli;
 
@@ -54,6 +55,17 @@ internal static class CheckCommand
             {
                 var scope = group.Count() > 1 ? $"The {group.Count()} above: " : "";
                 WriteLine($"{new string(' ', width)}  {scope}{advice}");
+            }
+        }
+
+        if (response.TryGetProperty("unchecked_types", out var leftOut))
+        {
+            var types = leftOut.EnumerateArray()
+                .Select(type => new UncheckedType($"{type.GetProperty("type")}", $"{type.GetProperty("reason")}"));
+            foreach (var line in UncheckedType.Describe(types))
+            {
+                Console.WriteLine();
+                WriteLine(line);
             }
         }
 

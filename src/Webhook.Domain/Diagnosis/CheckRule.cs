@@ -75,6 +75,16 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
     public static readonly CheckRule MissingCredentials = new(
         "missing_credentials", "Refuses a request without any valid credential or custom header", "");
 
+    /// <summary>The type besides lessons that the rule is about, if any.</summary>
+    public string? Type { get; private init; }
+
+    public static CheckRule ForType(TestedType type)
+    {
+        var fix = "Check the event's type before you read its other fields, and return 2xx for every selected type."
+            + (type.IsMadeUp ? " The platform has no example of this type, so the test had made-up data." : "");
+        return new CheckRule("event_type", $"Accepts an event of type {type.Name}", fix) { Type = type.Name };
+    }
+
     /// <summary>The warning for an endpoint that accepted a request without any valid credential.</summary>
     public static string OpenEndpointWarning(bool hasCredentials) =>
         "Anyone who knows this URL can submit a result: the endpoint accepted a request without any valid credential. "
@@ -119,10 +129,10 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
         };
 
     private CheckResult Inconclusive(PostResult? result, string? reason) =>
-        new(Name, Description, Passed: false, Inconclusive: true, result?.Status, $"Not checked. {reason}");
+        new(Name, Description, Passed: false, Inconclusive: true, result?.Status, $"Not checked. {reason}") { Type = Type };
 
     private CheckResult Result(bool passed, PostResult result, string? advice) =>
-        new(Name, Description, passed, Inconclusive: false, result.Status, advice);
+        new(Name, Description, passed, Inconclusive: false, result.Status, advice) { Type = Type };
 
     private static string ProblemOf(PostResult result) =>
         result.Error ?? (result.Status is { } status ? $"{HttpStatusText.Describe(status)}." : "No response.");

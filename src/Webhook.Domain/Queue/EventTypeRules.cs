@@ -20,11 +20,14 @@ internal static class EventTypeRules
     public static bool HasExample(DeliveryPolicy policy, string? type) =>
         TypeSelection.IsLesson(type) || policy.FindExample(type!) is not null;
 
-    /// <summary>The catalog's example of a type, or else a built-in sample. Null for a lesson.</summary>
-    public static byte[]? ExampleOf(DeliveryPolicy policy, string? type) =>
-        type is null or EventType.Lesson ? null : policy.FindExample(type) ?? SampleEvent.Create(type);
+    /// <summary>A type's example as it would be stored, or else a built-in sample. A null type means a lesson.</summary>
+    public static ReadOnlyMemory<byte> SampleOf(DeliveryPolicy policy, string? type)
+    {
+        if (TypeSelection.IsLesson(type))
+        {
+            return SampleLesson.Payload;
+        }
 
-    /// <summary>The example of any type, as it would be stored. <paramref name="type"/> can be null for a lesson.</summary>
-    public static ReadOnlyMemory<byte> SampleOf(DeliveryPolicy policy, string? type) =>
-        ExampleOf(policy, type) is { } example ? example : SampleLesson.Payload;
+        return policy.FindExample(type!) ?? SampleEvent.Create(type!);
+    }
 }

@@ -89,7 +89,7 @@ public static class LessonPayload
             var place = e is { LineNumber: { } line, BytePositionInLine: { } column }
                 ? $" at line {line + 1}, byte {column + 1}"
                 : "";
-            return [new PayloadFault("", $"The payload is not well-formed JSON{place}. Fix the syntax and resend it.")];
+            return [new PayloadFault("", $"The payload is not well-formed JSON{place}. Fix the syntax.")];
         }
         catch (InvalidTimeZoneException)
         {

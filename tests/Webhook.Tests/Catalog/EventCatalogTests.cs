@@ -1,4 +1,5 @@
 using System.Text;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Catalog;
@@ -36,6 +37,11 @@ public sealed class EventCatalogTests : IDisposable
     [InlineData("bad.json", """{"type":"bad"}""", "timestamp")]
     [InlineData("bad.json", """{"course":3}""", "fields type")]
     [InlineData("bad.json", """{"type":"other","timestamp":"2026-03-01T09:30:00Z"}""", "other.json")]
+    [InlineData("bad.json", "", "fields type")]
+    [InlineData("bad.json", "[]", "fields type")]
+    [InlineData("bad.json", "\u001f\u008b", "UTF-8")]
+    [InlineData("bad.json", """{"type":"bad","type":"bad","timestamp":"2026-03-01T09:30:00Z"}""", "twice")]
+    [InlineData("bad.json", """{"type":"lesson.completed","timestamp":"2026-03-01T09:30:00Z"}""", "reserved")]
     [InlineData("lesson.completed.json", "{}", "built in")]
     [InlineData("lonely.txt", "Text", "lonely.json")]
     [InlineData("good.txt", "Für alle", "UTF-8")]
@@ -49,6 +55,49 @@ public sealed class EventCatalogTests : IDisposable
         Assert.Equal(["lesson.completed", "good"], folder.Types.Select(type => type.Name));
         Assert.StartsWith(name, Assert.Single(folder.Problems), StringComparison.Ordinal);
         Assert.Contains(word, folder.Problems[0], StringComparison.Ordinal);
+        Assert.DoesNotMatch("(?i)send|completed_at", folder.Problems[0]);
+    }
+
+    [Fact]
+    public void Only_examples_count_towards_the_limit_and_the_last_by_name_are_skipped_and_named()
+    {
+        var names = Enumerable.Range(0, 1_002).Select(number => $"type{number:0000}").ToList();
+        foreach (var name in Enumerable.Reverse(names))
+        {
+            Write($"{name}.json", Example(name));
+            Write($"{name}.txt", "Described.");
+        }
+
+        var folder = CatalogFolder.Read(_folder.Path);
+
+        Assert.Equal(names.Take(1_000), folder.Types.Skip(1).Select(type => type.Name));
+        Assert.All(folder.Types, type => Assert.NotNull(type.Description));
+        Assert.Contains("type1000.json, type1001.json", Assert.Single(folder.Problems), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(60_000)]
+    [InlineData(7_000)]
+    public async Task Pages_stay_small_by_linking_to_examples(int size)
+    {
+        var text = new string('x', size);
+        foreach (var name in Enumerable.Range(100, 100).Select(number => $"type.{number}"))
+        {
+            Write($"{name}.json", $$$"""{"type":"{{{name}}}","timestamp":"2026-03-01T09:30:00Z","data":{"text":"{{{text}}}"}}""");
+        }
+
+        await using var node = await ApiNode.StartAsync($"--Webhook:EventTypesPath={_folder.Path}");
+        var catalog = node.Services.GetRequiredService<EventCatalog>();
+        await Eventually.TrueAsync(() => catalog.Types.Count > 1, "the folder is read");
+
+        foreach (var path in new[] { "/docs", "/link/invite" })
+        {
+            var html = await node.Http.GetStringAsync(path);
+            Assert.InRange(html.Length, 0, 400_000);
+            Assert.Contains("href=\"./docs/event-types/type.199.json\"", html, StringComparison.Ordinal);
+        }
+
+        Assert.Contains(text, await node.Http.GetStringAsync("/docs/event-types/type.199.json"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -6,6 +6,8 @@ internal static class AuditNames
     public const string Cancel = "cancel";
     public const string ChangeSettings = "change of settings";
     public const string Create = "create";
+    public const string CustomerPause = "customer pause";
+    public const string CustomerResume = "customer resume";
     public const string EraseLearner = "erase a learner";
     public const string ExportSecrets = "export with secrets";
     public const string Import = "import an export";

@@ -110,6 +110,11 @@ internal sealed class SubscriptionListReporter(
             fields.Generation,
             durable.LastRecord)
         {
+            Customer = fields.Customer,
+            Name = fields.Name,
+            PausedBy = fields.PausedBy,
+            CustomerPausedAt = durable.IsCancelled ? null : durable.CustomerPausedAt,
+            EventTypes = fields.Selection.List,
             FailingSince = fields.FailingSince == 0 ? null : new DateTimeOffset(fields.FailingSince, TimeSpan.Zero),
             HasContact = fields.HasContact,
             LastError = fields.LastError is null ? null : Truncation.Shorten(DescribeError(durable), MaxTextLength),
@@ -198,13 +203,17 @@ internal sealed class SubscriptionListReporter(
             durable.Held.Deferred.Count,
             durable.FilterResults?.PassesNothing(durable.Settings.Selection) == true,
             durable.Settings.Selection,
-            durable.Settings.Tls);
+            durable.Settings.Tls,
+            durable.Settings.Customer,
+            durable.Settings.Name,
+            Pauses.From(durable));
     }
 
     /// <summary>The fields whose change triggers an immediate write. Times are UTC ticks, with 0 for none.</summary>
     private readonly record struct RowFields(
         Phase Phase, int Parked, string Url, long DueAt, int Generation, long FailingSince, bool HasContact, string? LastError,
-        bool IsEndpointWorking, int Deferred, bool FilterPassesNothing, TypeSelection Selection, TlsSettings? Tls);
+        bool IsEndpointWorking, int Deferred, bool FilterPassesNothing, TypeSelection Selection, TlsSettings? Tls,
+        string? Customer, string? Name, IReadOnlyList<PauseOwner>? PausedBy);
 }
 
 /// <summary>A subscription's entry in the subscription list.</summary>
@@ -240,7 +249,30 @@ public sealed record SubscriptionListRow(
     /// <summary>The open problems, worst first.</summary>
     public IReadOnlyList<SubscriptionProblem> Problems { get; init; } = [];
 
-    /// <summary>Null if an older version wrote the row last.</summary>
+    /// <summary>The id of the customer whose subscription this is. Omitted if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Customer { get; init; }
+
+    /// <summary>The name that pages and emails show. Omitted if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Name { get; init; }
+
+    /// <summary>Whose pauses are stopping delivery. Omitted unless the phase is <c>Paused</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<PauseOwner>? PausedBy { get; init; }
+
+    /// <summary>When the customer's own pause began, in UTC. Omitted if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? CustomerPausedAt { get; init; }
+
+    /// <summary>
+    /// The event types that are delivered. Omitted if there is no list, and until an entry that an older version wrote has been
+    /// refreshed.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? EventTypes { get; init; }
+
+    /// <summary>Null if a version before 0.9.0 wrote the row last.</summary>
     [JsonIgnore]
     public ListedFacts? Facts { get; init; }
 

@@ -26,6 +26,8 @@ public static class Ids
 
     internal static string? CheckOutboxId(string? id) => Check(id, "._-", allowLeading: false);
 
+    internal static string? CheckCustomerId(string? id) => Check(id, "._-", allowLeading: false);
+
     /// <summary>Validates an event id. Returns an error message, or null if the id is valid.</summary>
     public static string? CheckEventId(string? id) => Check(id, "_:-", allowLeading: true);
 

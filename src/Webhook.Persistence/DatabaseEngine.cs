@@ -184,6 +184,9 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
 
     internal abstract Task<bool> TableExistsAsync(DataConnection connection, string table, CancellationToken cancellationToken);
 
+    /// <summary>Returns a query for a count, which is 0 if the index is missing.</summary>
+    internal abstract string GetIndexQuery(string table, string index);
+
     /// <summary>Creates any missing journal and snapshot tables. The caller holds the schema lock.</summary>
     internal abstract Task CreateJournalAsync(DataConnection connection, CancellationToken cancellationToken);
 

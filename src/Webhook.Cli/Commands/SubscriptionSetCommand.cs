@@ -209,6 +209,6 @@ internal static class SubscriptionSetCommand
 
     private static Option<string?> CreateOption(TextSettingField setting) => new($"--{setting.Name.Replace('_', '-')}")
     {
-        Description = $"{setting.Help}; \"\" removes it, - reads it from standard input",
+        Description = setting.IsRemovable ? $"{setting.Help}; \"\" removes it, - reads it from standard input" : setting.Help,
     };
 }

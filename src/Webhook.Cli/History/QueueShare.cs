@@ -10,7 +10,8 @@ namespace Webhook.Cli.History;
 /// <remarks>The parameters are fields of the API's subscription.</remarks>
 internal sealed record QueueShare(
     string Phase, int Undelivered, int Deferred, int Parked, int QueueLimit, long QueueBytes, long Delivered = 0,
-    int MaxInFlight = 1, string? Transformation = null, QueueShare.NextRetry? Retry = null)
+    int MaxInFlight = 1, string? Transformation = null, QueueShare.NextRetry? Retry = null,
+    IReadOnlyList<string>? PausedBy = null)
 {
     private const long MaxDueBytes = DeliveryPolicy.MaxBytes / 10;
 
@@ -40,6 +41,9 @@ internal sealed record QueueShare(
     /// <summary>Why the import must not wait for room for a payload of this size; null if it can continue.</summary>
     public string? FindObstacle(string subscription, int payloadBytes) => Phase switch
     {
+        nameof(Domain.Phase.Paused) when PausedBy is ["customer"] =>
+            "The subscription is paused by its customer. Wait until they resume, or run "
+            + $"`webhook subscription customer-resume {subscription}`.",
         nameof(Domain.Phase.Paused) => $"The subscription is paused. Run `webhook subscription resume {subscription}`.",
         nameof(Domain.Phase.Suspended) =>
             "The subscription is suspended, because its endpoint has failed or refused all recent attempts. See "

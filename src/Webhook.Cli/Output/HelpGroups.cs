@@ -14,6 +14,7 @@ internal static class HelpGroups
         new("Control delivery", ["pause", "resume", "replay", "replays", "cancel", "remove"]),
         new("Handle rejected events", ["rejections", "resolve"]),
         new("Give the customer access", ["link", "unlink", "contact", "verify-contact"]),
+        new("Act for the customer", ["customer-pause", "customer-resume"]),
         new("Import and export", ["import", "export"]),
     ];
 

@@ -10,7 +10,14 @@ internal static class SubscriptionOutput
     public static void PrintList(JsonElement page)
     {
         string[] columns = ["id", "status", "host", "phase", "undelivered", "parked", "due_at", "last_error", "rejected"];
-        JsonTable.Print(page.GetProperty("subscriptions").EnumerateArray(), columns, (row, column) => column switch
+        var rows = page.GetProperty("subscriptions").EnumerateArray().ToList();
+        if (rows.Exists(row => row.TryGetProperty("customer", out _) || row.TryGetProperty("name", out _)))
+        {
+            // These come last, because scripts rely on positions.
+            columns = [.. columns, "customer", "name", "paused_by"];
+        }
+
+        JsonTable.Print(rows, columns, (row, column) => column switch
         {
             "status" => StatusOf(row),
             "rejected" when row.TryGetProperty(column, out var rejected) && rejected.ValueKind == JsonValueKind.Object =>
@@ -18,6 +25,12 @@ internal static class SubscriptionOutput
             _ => Cell(row, column),
         });
         ConsoleOutput.NextPageHint(page, "--after");
+        if (page.TryGetProperty("unchecked", out var count))
+        {
+            ConsoleOutput.Note(
+                $"The list leaves out {CountText.Count(count.GetInt32(), "subscription")} whose types are not known yet. Repeat "
+                + "the command a few minutes after the upgrade is complete.");
+        }
     }
 
     /// <summary>Prints a subscription, with one line for each problem and for its retry state.</summary>

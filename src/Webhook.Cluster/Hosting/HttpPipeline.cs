@@ -33,18 +33,23 @@ internal static class HttpPipeline
     }
 
     /// <summary>
-    /// Treats empty query parameters as missing, because a script that paginates has no cursor for the first page.
+    /// Treats empty query parameters as missing, because a script that paginates has no cursor for the first page. The API must
+    /// reject an empty customer, or a platform's page would list everyone's subscriptions.
     /// </summary>
     private static void UseEmptyParameterRemoval(this IApplicationBuilder app) => app.Use((context, next) =>
     {
-        if (context.Request.Query.Any(parameter => StringValues.IsNullOrEmpty(parameter.Value)))
+        if (context.Request.QueryString.HasValue && !context.Request.Query.All(IsKept))
         {
             context.Request.Query = new QueryCollection(
-                context.Request.Query.Where(parameter => !StringValues.IsNullOrEmpty(parameter.Value))
-                    .ToDictionary(StringComparer.OrdinalIgnoreCase));
+                context.Request.Query.Where(IsKept).ToDictionary(StringComparer.OrdinalIgnoreCase));
         }
 
         return next(context);
+
+        bool IsKept(KeyValuePair<string, StringValues> parameter) =>
+            !StringValues.IsNullOrEmpty(parameter.Value)
+            || (parameter.Key.Equals("customer", StringComparison.OrdinalIgnoreCase)
+                && context.Request.Path.StartsWithSegments("/v1", StringComparison.OrdinalIgnoreCase));
     });
 
     /// <summary>Handles HEAD requests as GET. Kestrel omits the response body.</summary>

@@ -27,7 +27,7 @@ public sealed class ContactTable(Database database, TimeProvider clock, Confirme
         engine => $"id {engine.IdType} NOT NULL PRIMARY KEY, confirmed {AddressType}, "
             + $"declined {AddressType}, told {AddressType}, parked_told_at {NumberType}, verification_sent_to {AddressType}, "
             + $"verification_sent_at {NumberType}, verification_count {NumberType}, "
-            + "filter_told_at bigint NULL, certificate_told_for bigint NULL, status_at bigint NULL",
+            + "filter_told_at bigint NULL, certificate_told_for bigint NULL, status_at bigint NULL, pause_told_for bigint NULL",
         AddColumnsAsync);
 
     /// <summary>The column type for a hashed email address; empty if there is none.</summary>
@@ -91,6 +91,7 @@ public sealed class ContactTable(Database database, TimeProvider clock, Confirme
         var parked = sent.ParkedAt?.UtcTicks ?? 0;
         var filter = sent.FilterAt?.UtcTicks ?? 0;
         var expiry = sent.CertificateExpiry?.UtcTicks ?? 0;
+        var pause = sent.PauseReminderDueAt?.UtcTicks ?? 0;
         return WriteAsync(
             connection => connection.GetTable<ContactRecord>().InsertOrUpdateAsync(
                 () => new ContactRecord
@@ -100,6 +101,7 @@ public sealed class ContactTable(Database database, TimeProvider clock, Confirme
                     ParkedNotifiedAt = parked,
                     FilterNotifiedAt = filter,
                     NotifiedExpiry = expiry,
+                    PauseReminderDueAt = pause,
                 },
                 row => new ContactRecord
                 {
@@ -107,6 +109,7 @@ public sealed class ContactTable(Database database, TimeProvider clock, Confirme
                     ParkedNotifiedAt = parked,
                     FilterNotifiedAt = filter,
                     NotifiedExpiry = expiry,
+                    PauseReminderDueAt = pause,
                 },
                 cancellationToken),
             cancellationToken);
@@ -126,7 +129,8 @@ public sealed class ContactTable(Database database, TimeProvider clock, Confirme
         await WriteAsync(
             connection => connection.GetTable<ContactRecord>().Where(r => r.Id == row.Id)
                 .Set(r => r.NotifiedContact, "").Set(r => r.ParkedNotifiedAt, 0)
-                .Set(r => r.FilterNotifiedAt, 0).Set(r => r.NotifiedExpiry, 0).UpdateAsync(cancellationToken),
+                .Set(r => r.FilterNotifiedAt, 0).Set(r => r.NotifiedExpiry, 0).Set(r => r.PauseReminderDueAt, 0)
+                .UpdateAsync(cancellationToken),
             cancellationToken);
         return true;
     }
@@ -187,7 +191,7 @@ public sealed class ContactTable(Database database, TimeProvider clock, Confirme
 
         return update.Set(r => r.NotifiedContact, "").Set(r => r.ParkedNotifiedAt, 0).Set(r => r.FilterNotifiedAt, 0)
             .Set(r => r.NotifiedExpiry, 0).Set(r => r.VerificationSentTo, "").Set(r => r.VerificationSentAt, 0)
-            .Set(r => r.VerificationCount, 0);
+            .Set(r => r.VerificationCount, 0).Set(r => r.PauseReminderDueAt, 0);
     }
 
     private async Task<bool> ChangeStatusAsync(
@@ -275,6 +279,8 @@ public sealed class ContactTable(Database database, TimeProvider clock, Confirme
         await TableDefinition.AddColumnAsync(connection, Name, "certificate_told_for", "bigint NULL", cancellationToken);
         // old data: 0.20
         await TableDefinition.AddColumnAsync(connection, Name, "status_at", "bigint NULL", cancellationToken);
+        // old data: 0.22
+        await TableDefinition.AddColumnAsync(connection, Name, "pause_told_for", "bigint NULL", cancellationToken);
     }
 
     private async Task<ContactRecord?> ReadAsync(string id, CancellationToken cancellationToken)
@@ -341,6 +347,10 @@ internal sealed class ContactRecord
     /// <summary>The certificate's expiry, in UTC ticks.</summary>
     [Column("certificate_told_for")]
     public long? NotifiedExpiry { get; set; }
+
+    /// <summary>UTC ticks.</summary>
+    [Column("pause_told_for")]
+    public long? PauseReminderDueAt { get; set; }
 
     [Column("verification_sent_to"), NotNull]
     public string VerificationSentTo { get; set; } = "";

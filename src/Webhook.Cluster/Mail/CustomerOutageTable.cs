@@ -24,6 +24,7 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
     {
         var notifiedBefore = now - CustomerNotices.ParkedInterval;
         var expiresBefore = now + CustomerNotices.CertificateNoticePeriod;
+        var pausedBefore = now - CustomerNotices.FirstReminder;
         await database.EnsureAsync(Definition, cancellationToken);
         await database.EnsureAsync(ContactTable.Definition, cancellationToken);
         return await list.ReadAsync<IReadOnlyList<CustomerOutageRow>>(
@@ -44,6 +45,7 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
                             || (r.Row.HasContact == 1
                                 && (r.Row.Phase == nameof(Phase.Suspended)
                                     || (r.Row.FailingSince != null && r.Row.Undelivered > 0)
+                                    || (r.Row.CustomerPausedAt <= pausedBefore && r.Row.Undelivered > 0)
                                     || r.Row.FilterLeftOut >= StatusRules.MinLeftOut
                                     || r.Row.ClientCertificateExpiresAt <= expiresBefore
                                     || r.Row.TrustedCaExpiresAt <= expiresBefore
@@ -57,7 +59,7 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
                     r.Outage?.Id is null ? null : r.Outage.ToOutage(),
                     new SentNotices(
                         TimeOf(r.Contact?.ParkedNotifiedAt ?? 0), TimeOf(r.Contact?.FilterNotifiedAt ?? 0),
-                        TimeOf(r.Contact?.NotifiedExpiry ?? 0))));
+                        TimeOf(r.Contact?.NotifiedExpiry ?? 0), TimeOf(r.Contact?.PauseReminderDueAt ?? 0))));
             },
             cancellationToken);
     }

@@ -69,7 +69,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
             }
         }
 
-        facts.Add(("Subscription", view.Id));
+        facts.Add(("Subscription", view.Name ?? view.Id));
         var mail = Compose(
             to,
             content with
@@ -88,6 +88,8 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
             CustomerNotice.FilterPassesNothing => StatusFacts.From(view).Filter.LeftOutSince,
             CustomerNotice.CertificateExpiring =>
                 CustomerNotices.After(default, notice, StatusFacts.From(view), now).CertificateExpiry,
+            CustomerNotice.PauseReminder =>
+                CustomerNotices.After(default, notice, StatusFacts.From(view), now).PauseReminderDueAt,
             _ => outage?.NotifiedAt,
         };
         mail.MessageId = MessageId(
@@ -108,7 +110,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 ],
                 "Verify email address")
             {
-                Facts = [("Subscription", view.Id), ("Endpoint", HostName.ToUnicode(new Uri(view.CallbackUrl)))],
+                Facts = [("Subscription", view.Name ?? view.Id), ("Endpoint", HostName.ToUnicode(new Uri(view.CallbackUrl)))],
                 Link = link.Link,
                 Notes = [.. OptOutNotes(link), .. SupportNotes],
             },
@@ -190,6 +192,14 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                     "Deliveries that need an expired certificate fail, so upload its replacement in the webhook's settings.",
                 ],
                 "Replace the certificate"),
+            CustomerNotice.PauseReminder => new MailContent(
+                $"Deliveries to {host} are still paused",
+                [
+                    $"Your pause began on {Format(view.CustomerPausedAt!.Value)}. Queued events are kept until you resume "
+                        + "delivery.",
+                    .. DescribePause(view),
+                ],
+                "Resume delivery"),
             _ => new MailContent(
                 $"Deliveries to {host} are {(notice == CustomerNotice.OutageReminder ? "still " : "")}"
                     + (view.Phase == Phase.Suspended ? "suspended" : "failing"),
@@ -205,6 +215,20 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 ],
                 "View details and retry"),
         };
+    }
+
+    private static IEnumerable<string> DescribePause(SubscriptionView view)
+    {
+        if (view.IsPausedBy(PauseOwner.Operator))
+        {
+            yield return "The platform has paused delivery too, and must end its own pause.";
+        }
+
+        if (!view.Full)
+        {
+            yield return $"The queue holds up to {Format(view.QueueLimit)} events. If it fills up, new events are rejected and "
+                + "may never reach you.";
+        }
     }
 
     private static string[] DescribeLateRetries(SubscriptionView view, DeliveryPolicy policy, DateTimeOffset now)

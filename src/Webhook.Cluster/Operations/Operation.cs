@@ -29,6 +29,8 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation Pause = new(AuditNames.Pause, Policies.Operate);
     public static readonly Operation RetryNow = new(AuditNames.Resume, Policies.Troubleshoot);
     public static readonly Operation EndPause = RetryNow with { Policy = Policies.Operate };
+    public static readonly Operation CustomerPause = new(AuditNames.CustomerPause, Policies.ChangeOwn);
+    public static readonly Operation CustomerResume = CustomerPause with { Name = AuditNames.CustomerResume };
     public static readonly Operation Test = new("test", Policies.Troubleshoot);
     public static readonly Operation Check = new("check", Policies.Troubleshoot);
     public static readonly Operation Replay = new("replay", Policies.Troubleshoot);

@@ -15,7 +15,11 @@ public sealed record SubscriptionStored(bool Created, SubscriptionView View) : I
 }
 
 /// <summary>The reply to <see cref="GetSettings"/>.</summary>
-public sealed record StoredSettings(SubscriptionSettings Settings, Phase Phase) : ISubscriptionReply;
+public sealed record StoredSettings(SubscriptionSettings Settings, Phase Phase) : ISubscriptionReply
+{
+    /// <summary>Null if the subscription is not paused, and in a reply from 0.22.0.</summary>
+    public IReadOnlyList<PauseOwner>? PausedBy { get; init; }
+}
 
 /// <summary>The result of a replay.</summary>
 /// <param name="Queued">The number of events that were queued again.</param>
@@ -96,9 +100,13 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     public static readonly CommandRejected Cancelled =
         new(CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");
 
-    /// <summary>The reply to a customer who tries to end a pause.</summary>
+    /// <summary>The reply to a customer who tries to end an operator's pause.</summary>
     public static readonly CommandRejected PausedByOperator =
         new(CommandError.Conflict, null, "Delivery was paused by the platform. Only an operator can resume it.");
+
+    /// <summary>The reply to a retry during the customer's own pause.</summary>
+    public static readonly CommandRejected PausedByCustomer =
+        new(CommandError.Conflict, null, "Delivery was paused by the customer. Nothing is retried until that pause is ended.");
 
     /// <summary>The category of the error in <see cref="Detail"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -20,6 +20,9 @@ public enum CustomerNotice
 
     /// <summary>The client certificate or a trusted CA expires soon.</summary>
     CertificateExpiring,
+
+    /// <summary>The customer's own pause has lasted a day or a week, and events are queued.</summary>
+    PauseReminder,
 }
 
 /// <summary>Tracks the emails sent to a customer about an outage.</summary>
@@ -41,7 +44,10 @@ public sealed record CustomerOutage(DateTimeOffset NotifiedAt, int Messages)
 /// <param name="ParkedAt">When an email last mentioned parked events.</param>
 /// <param name="FilterAt">When the contact was last told that a filter passes nothing.</param>
 /// <param name="CertificateExpiry">The latest expiry date that the contact was told about.</param>
-public readonly record struct SentNotices(DateTimeOffset? ParkedAt, DateTimeOffset? FilterAt, DateTimeOffset? CertificateExpiry);
+/// <param name="PauseReminderDueAt">When the latest reminder of a customer's pause was due.</param>
+public readonly record struct SentNotices(
+    DateTimeOffset? ParkedAt, DateTimeOffset? FilterAt, DateTimeOffset? CertificateExpiry,
+    DateTimeOffset? PauseReminderDueAt = null);
 
 /// <summary>
 /// Decides which email a customer is due. Repeated suspensions with no recovery in between count as one outage.
@@ -56,8 +62,10 @@ public static class CustomerNotices
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    /// <summary>When reminders are sent, measured from the first email.</summary>
+    /// <summary>When reminders are sent, measured from an outage's first email, or from the start of a pause.</summary>
     private static readonly TimeSpan[] Reminders = [Day, TimeSpan.FromDays(7)];
+
+    public static TimeSpan FirstReminder => Reminders[0];
 
     /// <summary>Decides whether an outage, reminder or recovery email is due.</summary>
     /// <param name="known">The outage that the customer was notified of; null if there is none.</param>
@@ -111,10 +119,15 @@ public static class CustomerNotices
 
     /// <summary>
     /// Decides whether an email about another problem is due: daily for parked events, once for each filter that passes nothing,
-    /// and once for each expiry date.
+    /// once for each expiry date, and twice for a customer's pause.
     /// </summary>
     public static CustomerNotice? NextForProblems(SentNotices sent, StatusFacts facts, DateTimeOffset now, DeliveryPolicy policy)
     {
+        if (facts.Queued > 0 && PauseReminderDueAt(facts, now) > (sent.PauseReminderDueAt ?? DateTimeOffset.MinValue))
+        {
+            return CustomerNotice.PauseReminder;
+        }
+
         return StatusRules.FindProblems(facts, policy, now).Select(NoticeFor).FirstOrDefault(notice => notice is not null);
 
         CustomerNotice? NoticeFor(SubscriptionProblem problem) => problem.Kind switch
@@ -137,9 +150,14 @@ public static class CustomerNotices
             // The subscription's node may have a clock that is ahead.
             CustomerNotice.FilterPassesNothing => sent with { FilterAt = new[] { now, facts.Filter.LeftOutSince }.Max() },
             CustomerNotice.CertificateExpiring => sent with { CertificateExpiry = LastExpiry(facts, now) },
+            CustomerNotice.PauseReminder => sent with { PauseReminderDueAt = PauseReminderDueAt(facts, now) },
             _ => sent,
         };
     }
+
+    /// <summary>The time of the latest reminder that the customer's pause has reached; null if there is none.</summary>
+    private static DateTimeOffset? PauseReminderDueAt(StatusFacts facts, DateTimeOffset now) =>
+        Reminders.Select(delay => facts.CustomerPausedAt + delay).LastOrDefault(due => due <= now);
 
     private static DateTimeOffset? LastExpiry(StatusFacts facts, DateTimeOffset now)
     {

@@ -16,6 +16,8 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
     /// <summary>When the last attempt ended; null if that is unknown, as in the list.</summary>
     public DateTimeOffset? LastAttemptAt { get; init; }
 
+    public DateTimeOffset? CustomerPausedAt { get; init; }
+
     public int Deferred { get; init; }
 
     public bool IsFull { get; init; }
@@ -34,6 +36,7 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
         IsEndpointWorking = view.Retry?.LastError is null,
         OldestQueuedAt = view.OldestQueuedAt,
         DueAt = view.NextDueAt,
+        CustomerPausedAt = view.CustomerPausedAt,
         Deferred = view.Deferred,
         IsFull = view.Full,
         Rejected = view.Rejected,
@@ -51,13 +54,14 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
             IsEndpointWorking = row.Facts?.IsEndpointWorking ?? false,
             OldestQueuedAt = row.OldestQueuedAt,
             DueAt = row.DueAt,
+            CustomerPausedAt = row.CustomerPausedAt,
             Deferred = row.Facts?.Deferred ?? 0,
             IsFull = AcceptanceRules.IsFull(
                 policy, row.Undelivered + row.Parked, (row.Facts?.HeldBytes ?? 0) + Limits.PayloadBytes),
             Rejected = row.Rejected,
             Filter = row.Facts?.Filter ?? default,
             Certificates = row.Facts?.Certificates ?? default,
-            IsIncomplete = row.Facts is null,
+            IsIncomplete = row.Facts is null or { LacksTypes: true },
         };
 }
 
@@ -68,7 +72,12 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
 /// <param name="Filter">The current filter's results.</param>
 /// <param name="Certificates">When the certificates expire.</param>
 public sealed record ListedFacts(
-    bool IsEndpointWorking, int Deferred, long HeldBytes, FilterFacts Filter, CertificateExpiries Certificates);
+    bool IsEndpointWorking, int Deferred, long HeldBytes, FilterFacts Filter, CertificateExpiries Certificates)
+{
+    // old data: 0.22
+    /// <summary>Whether an older version wrote the row, which judged the filter for all event types together.</summary>
+    public bool LacksTypes { get; init; }
+}
 
 /// <summary>The part of <see cref="FilterResults"/> that can be a problem, for all selected types together.</summary>
 public readonly record struct FilterFacts(long LeftOut, DateTimeOffset? LeftOutSince, DateTimeOffset? FailingSince)

@@ -147,6 +147,10 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
             $"SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = '{table}'",
             cancellationToken) > 0;
 
+    internal override string GetIndexQuery(string table, string index) =>
+        "SELECT COUNT(*) FROM information_schema.statistics "
+            + $"WHERE table_schema = DATABASE() AND table_name = '{table}' AND index_name = '{index}'";
+
     internal override Task CreateJournalAsync(DataConnection connection, CancellationToken cancellationToken) =>
         DatabaseSchema.CreateMissingAsync(connection, this, MySqlTables.All, cancellationToken);
 

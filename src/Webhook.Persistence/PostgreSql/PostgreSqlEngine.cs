@@ -144,6 +144,8 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
     internal override Task<bool> TableExistsAsync(DataConnection connection, string table, CancellationToken cancellationToken) =>
         connection.ExecuteAsync<bool>($"SELECT to_regclass('{table}') IS NOT NULL", cancellationToken);
 
+    internal override string GetIndexQuery(string table, string index) => $"SELECT COUNT(to_regclass('{index}'))";
+
     internal override async Task CreateJournalAsync(DataConnection connection, CancellationToken cancellationToken)
     {
         await DatabaseSchema.CreateLibraryTablesAsync(connection, this, cancellationToken);

@@ -42,6 +42,18 @@ public sealed class TableDefinition(
         }
     }
 
+    /// <summary>Adds an index if it is missing. MySQL has no <c>IF NOT EXISTS</c>, and PostgreSQL's needs the owner.</summary>
+    public static async Task AddIndexAsync(
+        DataConnection connection, DatabaseEngine engine, string table, string index, string columns,
+        CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(engine);
+        if (await connection.ExecuteAsync<long>(engine.GetIndexQuery(table, index), cancellationToken) == 0)
+        {
+            await connection.ExecuteAsync($"CREATE INDEX {index} ON {table} ({columns})", cancellationToken);
+        }
+    }
+
     /// <summary>Returns the <c>CREATE TABLE IF NOT EXISTS</c> statement, which is not safe to run concurrently.</summary>
     internal string GetCreateStatement(DatabaseEngine engine) =>
         $"CREATE TABLE IF NOT EXISTS {name} ({getColumns(engine)}){engine.TableOptions}";

@@ -104,6 +104,9 @@ internal sealed class SqliteEngine() : DatabaseEngine(DatabaseProvider.Sqlite, "
         await connection.ExecuteAsync<long>(
             $"SELECT COUNT(*) FROM sqlite_master WHERE type = 'table' AND name = '{table}'", cancellationToken) > 0;
 
+    internal override string GetIndexQuery(string table, string index) =>
+        $"SELECT COUNT(*) FROM sqlite_master WHERE type = 'index' AND name = '{index}'";
+
     internal override async Task CreateJournalAsync(DataConnection connection, CancellationToken cancellationToken)
     {
         await DatabaseSchema.CreateLibraryTablesAsync(connection, this, cancellationToken);

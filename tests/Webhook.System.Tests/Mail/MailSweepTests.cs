@@ -490,6 +490,36 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         }
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_customers_pause_with_queued_events_gets_a_reminder_after_a_day_and_a_week(bool isPostgreSql)
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await StartAsync(server, isPostgreSql);
+        (string Id, string Pause)[] paused = [("empty", "customer-pause"), ("by-operator", "pause"), ("hr", "customer-pause")];
+        foreach (var (id, pause) in paused)
+        {
+            var settings = new { callback_url = "http://127.0.0.1:1/", contact_email = "a@example.com", customer = "acme" };
+            await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
+            await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/{pause}");
+        }
+
+        await node.SendAsync("by-operator", "first");
+        await node.SendAsync("hr", "first");
+        await ListedAsync(node, row => row is { Id: "hr", Undelivered: 1 }, "the event is queued");
+
+        foreach (var (days, emails) in new[] { (0.9, 0), (1.1, 1), (6.9, 1), (7.1, 2), (30, 2) })
+        {
+            await SweepAsync(node, TimeSpan.FromDays(days));
+            Assert.Equal(emails, (await server.MailsAsync()).DistinctBy(mail => mail.MessageId).Count());
+        }
+
+        var mails = await server.MailsAsync();
+        Assert.Equal(2, mails.Count);
+        Assert.All(mails, mail => AssertLinkOpens(node, mail, "hr"));
+    }
+
     [Fact]
     public async Task With_late_retries_an_endpoint_that_is_down_for_two_days_gets_its_event_and_one_outage_email()
     {

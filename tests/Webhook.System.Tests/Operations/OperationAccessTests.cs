@@ -94,6 +94,8 @@ public sealed class OperationAccessTests : IAsyncLifetime
 
         Add("customer operator", (c, s) => subscriptions.PutAsync(c, s, change));
         Add("customer operator", (c, s) => subscriptions.RotateSecretAsync(c, s));
+        Add("customer operator", (c, s) => subscriptions.BeginCustomerPauseAsync(c, s));
+        Add("customer operator", (c, s) => subscriptions.EndCustomerPauseAsync(c, s));
         Add("customer operator", (c, s) => customers.SendVerificationEmailAsync(c, s));
         Add("customer operator", (c, s) => customers.ConfirmContactAsync(c, s, default));
 

@@ -56,6 +56,8 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/subscriptions/{id}/check-export", "operator"),
         ("POST /v1/subscriptions/{id}/confirm", "operator"),
         ("POST /v1/subscriptions/{id}/contact/verify", "operator"),
+        ("POST /v1/subscriptions/{id}/customer-pause", "operator"),
+        ("DELETE /v1/subscriptions/{id}/customer-pause", "operator"),
         ("POST /v1/subscriptions/{id}/drop", "operator"),
         ("POST /v1/subscriptions/{id}/dry-run", "operator"),
         ("POST /v1/subscriptions/{id}/link", "operator"),

@@ -17,9 +17,10 @@ public sealed class ReaderViewTests
         "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
     [InlineData(
         typeof(SubscriptionListRow),
-        "DueAt Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Problems Record Rejected Status Undelivered")]
+        "Customer CustomerPausedAt DueAt EventTypes Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError "
+            + "Name OldestQueuedAt Parked PausedBy Phase Problems Record Rejected Status Undelivered")]
     [InlineData(typeof(SubscriptionProblem), "Count IsSevere Kind Message Since")]
-    [InlineData(typeof(FilterResults), "ChangedAt FailingSince HasPassed LeftOut LeftOutSince MissedSince")]
+    [InlineData(typeof(FilterResults), "ChangedAt FailingSince HasPassed LeftOut LeftOutSince MissedSince Types")]
     [InlineData(typeof(PastOutage), "EndedAt Error StartedAt Suspended")]
     [InlineData(typeof(RejectionSummary), "Count Detail FirstAt HasMore LatestAt Reason Untracked")]
     public void Every_field_that_can_reach_a_reader_is_listed(Type type, string fields) =>

@@ -177,7 +177,11 @@ public sealed class RepeatedActionTests(SharedNode shared) : IClassFixture<Share
     public async Task A_repeated_action_says_that_it_changed_nothing_and_is_not_audited()
     {
         Func<Task<JsonElement>>[] actions =
-            [() => PostAsync("pause"), () => PostAsync("resume"), () => _node.OkAsync(HttpMethod.Delete, Path)];
+        [
+            () => PostAsync("pause"), () => PostAsync("customer-pause"), () => PostAsync("resume"),
+            () => _node.OkAsync(HttpMethod.Delete, $"{Path}/customer-pause"), () => _node.OkAsync(HttpMethod.Delete, Path),
+        ];
+        await _node.OkAsync(HttpMethod.Put, Path, """{"customer":"acme"}""");
         await PostAsync("rejections/resolve", new { all = true });
         await PostAsync("drop", new { all = true });
 
@@ -190,7 +194,9 @@ public sealed class RepeatedActionTests(SharedNode shared) : IClassFixture<Share
         // Entries are written in order, so this one comes last.
         await _node.OkAsync(HttpMethod.Delete, $"{Path}/links");
         await Eventually.TrueAsync(async () => (await ListChangesAsync()).Contains("revoke links"), "the audit log is written");
-        Assert.Equal(["revoke links", "cancel", "resume", "pause", "create"], await ListChangesAsync());
+        Assert.Equal(
+            ["revoke links", "cancel", "customer resume", "resume", "customer pause", "pause", "change of settings", "create"],
+            await ListChangesAsync());
 
         async Task<IEnumerable<string?>> ListChangesAsync() =>
             (await _node.GetAsync($"/v1/audit?subscription={_id}")).GetProperty("changes").EnumerateArray()

@@ -76,13 +76,15 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         ["trusted_ca"] = SettingAccess.CustomerToo,
         ["event_types"] = SettingAccess.CustomerToo,
         ["expressions"] = SettingAccess.CustomerToo,
+        ["customer"] = SettingAccess.OperatorsOnly,
+        ["name"] = SettingAccess.CustomerToo,
     };
 
     /// <summary>The settings that leave the request to the endpoint as it is, so that changing them ends no suspension.</summary>
-    private static readonly string[] NotInRequest = ["max_in_flight", "filter", "contact_email"];
+    private static readonly string[] NotInRequest = ["max_in_flight", "filter", "contact_email", "customer", "name"];
 
-    /// <summary>The settings that always have a value.</summary>
-    private static readonly string[] NotOptional = ["callback_url", "max_in_flight"];
+    /// <summary>The settings that keep a value once they have one.</summary>
+    private static readonly string[] NotRemovable = ["callback_url", "max_in_flight", "customer"];
 
     /// <summary>The settings that are written even if they are not set, because the first release wrote them.</summary>
     private static readonly string[] AlwaysInJson = ["callback_url", "authorization", "max_in_flight", "secret"];
@@ -142,7 +144,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     public static TheoryData<string> Settings => [.. Names];
 
-    public static TheoryData<string> Removable => [.. Names.Except(NotOptional)];
+    public static TheoryData<string> Removable => [.. Names.Except(NotRemovable)];
 
     public static TheoryData<string> Numbers => [.. SettingsTable.All.OfType<SettingField<int?>>().Select(number => number.Name)];
 
@@ -202,7 +204,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         await PutAsync(id, new JsonObject { ["callback_url"] = stored.CallbackUrl });
         Assert.True(stored == await ReadAsync(id), $"SettingsChangeRules.Merge loses {name} if a request omits it.");
 
-        if (!NotOptional.Contains(name))
+        if (!NotRemovable.Contains(name))
         {
             await PutAsync(id, new JsonObject(SampleOf(name).Select(field => KeyValuePair.Create(field.Key, (JsonNode?)null))));
             Assert.True(await IsUnsetAsync(id, name), $"SettingsChangeRules.Merge does not remove {name} for null.");
@@ -268,6 +270,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
             var blank = new JsonObject(SettingsTable.All.Select(setting => KeyValuePair.Create(setting.Name, (JsonNode?)null)));
             blank["callback_url"] = Url;
+            blank["customer"] = expected.Customer is null ? null : "another-customer";
             await PutAsync(id, blank);
             await _node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{id}");
             var plans = await importer.PlanAsync(file);
@@ -483,7 +486,7 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
         await SetAsync($"{SampleOf(name)[name]}");
         Assert.Equal(await ReadAsync(await CreateAsync(name)), await ReadAsync(id));
 
-        if (!NotOptional.Contains(name))
+        if (!NotRemovable.Contains(name))
         {
             await SetAsync("");
             Assert.True(await IsUnsetAsync(id, name), $"An empty {option} does not remove {name}.");

@@ -61,6 +61,8 @@ public sealed class SubscriptionRouteTests(SharedNode shared) : IClassFixture<Sh
         new("DELETE", "/replays/{replayId}", null, NotFound, "404 replay-not-found"),
         new("POST", "/pause", null, NotFound, Cancelled),
         new("POST", "/resume", null, NotFound, Cancelled),
+        new("POST", "/customer-pause", null, NotFound, Cancelled),
+        new("DELETE", "/customer-pause", null, NotFound, Cancelled),
         new("POST", "/test", null, NotFound, Cancelled),
         new("POST", "/check", null, NotFound, Cancelled),
         new("POST", "/secret", null, NotFound, "409 conflict"),

@@ -40,6 +40,7 @@ public sealed class ClusterRecordTests : TestKit
             [new CheckResult("wrong_signature", "Refuses a wrong signature", false, false, 200, "Verify the signature.")],
             "Anyone can submit a result."),
         new CancelSubscription(Id), new PauseSubscription(Id), new ResumeSubscription(Id), new RemoveSubscription(Id),
+        new BeginCustomerPause(Id), new EndCustomerPause(Id),
         new ReplayParkedEvents(Id, ["event-1"]),
         new ReplayDeliveredEvent(Id, "event-1", Payload),
         new DropEvent(Id, "event-1"), new SendTest(Id), new DeleteExpired(Id, At), new ExpiredDeleted(Id),
@@ -110,6 +111,22 @@ public sealed class ClusterRecordTests : TestKit
 
         Assert.InRange(bytes.Length, 8192, 12_000);
         Assert.Equal(entries, Assert.IsType<PutSubscription>(ClusterRecords.Table.Read(bytes, "cp8")).Change.Expressions.Value);
+    }
+
+    [Fact]
+    public void A_customer_or_a_name_has_its_own_manifests_unless_it_is_null()
+    {
+        var both = SettingsChange.None with { Customer = "acme", Name = "HR system" };
+
+        Assert.All(Commands(both), message => GoldenFile.Check(ClusterRecords.Table, "cluster", message, "customer"));
+        Assert.Equal(["cp8", "cn7", "ci3"], ManifestsOf(both with { Name = null }));
+        Assert.Equal(["cp8", "cn7", "ci3"], ManifestsOf(both with { Customer = null }));
+        Assert.Equal(["cp6", "cn5", "ci1"], ManifestsOf(both with { Customer = null, Name = "" }));
+
+        static object[] Commands(SettingsChange change) =>
+            [new PutSubscription(Id, change, null), new CreateSubscription(Id, change, null), new AcceptInvitation(Id, change)];
+
+        static IEnumerable<string> ManifestsOf(SettingsChange change) => Commands(change).Select(ClusterRecords.Table.ManifestOf);
     }
 
     [Fact]

@@ -87,6 +87,34 @@ public sealed class MailWriterTests
     }
 
     [Fact]
+    public void An_email_shows_the_name_as_text_instead_of_the_id()
+    {
+        using var mail = Write(CustomerNotice.Outage, View with { Name = "HR <b>& payroll" }, Refusal);
+        Assert.Contains("Subscription: HR <b>& payroll", mail.TextBody, StringComparison.Ordinal);
+        Assert.Contains("HR &lt;b&gt;&amp; payroll", mail.HtmlBody, StringComparison.Ordinal);
+        Assert.DoesNotContain(View.Id, mail.TextBody, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_reminder_of_a_pause_has_its_start_and_the_queues_limit_and_mentions_an_operators_pause(bool byOperator)
+    {
+        var view = View with
+        {
+            Phase = Phase.Paused,
+            PausedBy = Pauses.From(byOperator, byCustomer: true),
+            CustomerPausedAt = Now.AddDays(-1),
+            Undelivered = 3,
+            QueueLimit = 10_000,
+        };
+        using var mail = Write(CustomerNotice.PauseReminder, view, Refusal);
+        Assert.Contains("still paused", mail.Subject, StringComparison.Ordinal);
+        Assert.Matches("(?s)30 January 2026, 09:00 UTC.*10,000 events.*Queued events: 3", mail.TextBody);
+        Assert.Equal(byOperator, mail.TextBody!.Contains("platform has paused", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void An_email_says_that_the_queue_is_full()
     {
         using var mail = Write(CustomerNotice.Outage, View with { Full = true }, Refusal);

@@ -50,6 +50,8 @@ internal sealed record AcceptedHeader(
 [JsonSerializable(typeof(SubscriptionCancelled))]
 [JsonSerializable(typeof(SubscriptionPaused))]
 [JsonSerializable(typeof(SubscriptionResumed))]
+[JsonSerializable(typeof(CustomerPauseBegan))]
+[JsonSerializable(typeof(CustomerPauseEnded))]
 [JsonSerializable(typeof(EventHeader))]
 [JsonSerializable(typeof(EventAfterDeliveriesHeader))]
 [JsonSerializable(typeof(EventsAcceptedHeader))]

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Security.Claims;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Mvc;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Operations;
@@ -122,7 +123,10 @@ internal static class SubscriptionEndpoints
                 + "the healthy ones, and `unknown` those with that status.")]
             string? problem = null,
         [Description("Only subscriptions whose callback URL has exactly this host. A URL stands for its host.")]
-            string? host = null)
+            string? host = null,
+        [Description("Only this customer's subscriptions.")] string? customer = null,
+        [Description("Only subscriptions that receive this event type. Without a list, that is `lesson.completed`.")]
+            string? type = null)
     {
         if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
@@ -146,15 +150,40 @@ internal static class SubscriptionEndpoints
             return Problem.Invalid("problem", $"Unknown problem. Use one of: {string.Join(", ", ProblemQuery.Names)}.");
         }
 
-        var filter = new SubscriptionListFilter(wanted, Problem: kind, Rejected: rejected, Host: host);
+        // An empty customer must not list everyone's subscriptions.
+        if (customer is not null && Ids.CheckCustomerId(customer.Trim()) is { } invalidCustomer)
+        {
+            return Problem.Invalid(CustomerRules.CustomerField, invalidCustomer);
+        }
+
+        if (type is not null && EventTypeList.CheckName(type.Trim()) is { } invalidType)
+        {
+            return Problem.Invalid("type", invalidType);
+        }
+
+        var filter = new SubscriptionListFilter(wanted, Problem: kind, Rejected: rejected, Host: host)
+        {
+            Customer = customer?.Trim(),
+            Type = type?.Trim(),
+        };
+        // Counted first, so that a row that is refreshed meanwhile is not missing from both.
+        var uncheckedRows = await search.CountUncheckedAsync(filter, cancellation);
         var rows = await status.AddToAsync(
             await search.PageAsync(filter, after, before: null, limit + 1, cancellation), cancellation);
         var page = rows.Take(limit).Select(row => ReaderView.Filter(row, user)).ToList();
-        return Results.Ok(new SubscriptionPage(page, rows.Count > limit ? page[^1].Id : null));
+        return Results.Ok(new SubscriptionPage(page, rows.Count > limit ? page[^1].Id : null) { Unchecked = uncheckedRows });
     }
 
     /// <summary>
     /// A page of subscriptions. Pass <paramref name="Next"/> as <c>after</c> to get the next page; it is null on the last page.
     /// </summary>
-    private sealed record SubscriptionPage(IReadOnlyList<SubscriptionListRow> Subscriptions, string? Next);
+    private sealed record SubscriptionPage(IReadOnlyList<SubscriptionListRow> Subscriptions, string? Next)
+    {
+        /// <summary>
+        /// With <c>type</c>: how many subscriptions are left out, because their types are not known yet after an upgrade. Omitted
+        /// if there are none.
+        /// </summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public int Unchecked { get; init; }
+    }
 }

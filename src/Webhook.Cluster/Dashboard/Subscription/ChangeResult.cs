@@ -44,9 +44,13 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
     };
 
     /// <summary>Describes a pause, a resume or a cancellation. <paramref name="done"/> is the verb, as in "paused".</summary>
-    internal static ChangeResult FromAction(SubscriptionView view, string done) => view.Unchanged
-        ? new(Severity.Warning, $"Nothing changed: the subscription was already {done}.")
-        : From(view, $"Subscription {done}.");
+    internal static ChangeResult FromAction(SubscriptionView view, string done) => view switch
+    {
+        // Only a resume has a warning, which says that the other pause still holds.
+        { Warning: { } warning } => new(Severity.Warning, $"{(view.Unchanged ? "Nothing changed" : "Pause ended")}. {warning}"),
+        { Unchanged: true } => new(Severity.Warning, $"Nothing changed: the subscription was already {done}."),
+        _ => new(Severity.Success, $"Subscription {done}."),
+    };
 
     /// <summary>Describes a change that returns the subscription. <paramref name="done"/> says what has happened.</summary>
     internal static ChangeResult From(SubscriptionView view, string done) =>
@@ -143,6 +147,8 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         "filter" => "Filter",
         "event_types" => "Event types",
         "contact_email" => "Contact email",
+        "customer" => "Customer",
+        "name" => "Name",
         "max_in_flight" => "Max concurrent requests",
         _ => field,
     };

@@ -28,13 +28,14 @@ public sealed record BulkAction(
             },
         },
         new(
-            "resume", "Resume", "Delivery is attempted immediately, and retry counts are reset.", "already running, or cancelled",
+            "resume", "Resume", "Delivery is attempted immediately, and retry counts are reset. Customers' own pauses stay.",
+            "already running, paused only by the customer, or cancelled",
             filter => filter with { Scope = SubscriptionScope.Resumable })
         {
             EndsPauses = true,
             Apply = async (c, id) => await c.Subscriptions.ResumeAsync(c.Caller, id, !c.Pauses.Contains(id), c.OpenedAt) switch
             {
-                { Value.Unchanged: true } => Unchanged("Already running."),
+                { Value: { Unchanged: true } view } => Unchanged(view.Warning ?? "Already running."),
                 var result => result.Rejection,
             },
         },

@@ -51,7 +51,7 @@ public static class ProblemQuery
             Row = r.Row,
             Mask = r.Row.Phase == nameof(Phase.Cancelled) ? 0 : Sum(
                 r.Row.Phase == nameof(Phase.Paused) ? Active + Paused : Active,
-                r.HasFacts ? 0 : Incomplete,
+                r.HasFacts && r.HasDetails ? 0 : Incomplete,
                 r.Row.Phase == nameof(Phase.Suspended) ? BitOf(ProblemKind.Suspended) : 0,
                 r.Row.Phase == nameof(Phase.Waiting) || (r.Row.Phase == nameof(Phase.Idle) && r.IsEndpointFailing)
                     ? BitOf(ProblemKind.Failing) : 0,

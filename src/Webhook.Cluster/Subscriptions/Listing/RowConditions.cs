@@ -13,6 +13,11 @@ internal sealed class RowConditions
     /// <summary>Whether the <see cref="ListedFacts"/> are current.</summary>
     public bool HasFacts { get; init; }
 
+    /// <summary>Whether the customer, the pauses and the event types are current.</summary>
+    public bool HasDetails { get; init; }
+
+    public bool IsPausedOnlyByCustomer { get; init; }
+
     public bool IsEndpointFailing { get; init; }
 
     public bool IsFull { get; init; }
@@ -34,6 +39,7 @@ internal sealed class RowConditions
         return
             from r in rows
             let hasFacts = (r.FactsSequence ?? -1) == r.SequenceNumber
+            let hasDetails = (r.DetailsSequence ?? -1) == r.SequenceNumber
             let events = r.Undelivered + r.Parked
             let bytes = hasFacts ? r.HeldBytes ?? 0 : 0
             let isFull = events >= fullAt || bytes > DeliveryPolicy.MaxBytes - Limits.PayloadBytes
@@ -43,6 +49,8 @@ internal sealed class RowConditions
             {
                 Row = r,
                 HasFacts = hasFacts,
+                HasDetails = hasDetails,
+                IsPausedOnlyByCustomer = hasDetails && r.CustomerPausedAt != null && (r.IsPausedByOperator ?? 0) == 0,
                 IsEndpointFailing = r.FailingSince != null && (!hasFacts || r.IsEndpointWorking == 0),
                 IsFull = isFull,
                 IsNearlyFull = !isFull && (events >= nearlyFullAt || bytes >= NearlyFullRules.ByteThreshold),

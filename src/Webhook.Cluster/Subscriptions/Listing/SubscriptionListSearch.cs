@@ -2,6 +2,7 @@ using LinqToDB;
 using LinqToDB.Async;
 using Webhook.Delivery;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
@@ -72,6 +73,15 @@ public sealed class SubscriptionListSearch(
     public Task<int> CountAsync(SubscriptionListFilter filter, CancellationToken cancellationToken = default) =>
         ReadAsync(filter, (rows, _) => rows.CountAsync(cancellationToken), cancellationToken);
 
+    /// <summary>Counts the rows that a filter by type leaves out, because their types are unknown until a refresh.</summary>
+    public Task<int> CountUncheckedAsync(SubscriptionListFilter filter, CancellationToken cancellationToken = default) =>
+        filter.Type is null
+            ? Task.FromResult(0)
+            : ReadAsync(
+                filter with { Type = null },
+                (rows, _) => rows.CountAsync(r => (r.DetailsSequence ?? -1) != r.SequenceNumber, cancellationToken),
+                cancellationToken);
+
     /// <summary>Counts the subscriptions for each of <see cref="ProblemQuery.Names"/>, in one query.</summary>
     public async Task<IReadOnlyDictionary<string, int>> CountProblemsAsync(CancellationToken cancellationToken = default) =>
         ProblemQuery.Count(await ReadAsync(
@@ -111,9 +121,11 @@ internal enum SubscriptionScope
 {
     All,
     Active,
+
+    /// <summary>Not paused by an operator.</summary>
     Pausable,
 
-    /// <summary>Paused or suspended, or with a retry or a deferred event that is not due yet.</summary>
+    /// <summary>Paused by an operator or suspended, or with a retry or a deferred event that is not due yet.</summary>
     Resumable,
 }
 
@@ -144,6 +156,12 @@ public sealed record SubscriptionListFilter(
         nameof(Domain.Phase.Waiting),
         nameof(Domain.Phase.Suspended),
     ];
+
+    /// <summary>Only this customer's subscriptions; null for all.</summary>
+    public string? Customer { get; init; }
+
+    /// <summary>Only subscriptions that are known to receive this event type; null for all.</summary>
+    public string? Type { get; init; }
 
     /// <summary>Leaves out the subscriptions that a bulk action cannot change.</summary>
     internal SubscriptionScope Scope { get; init; }
@@ -195,13 +213,23 @@ public sealed record SubscriptionListFilter(
 
         if (Scope == SubscriptionScope.Pausable)
         {
-            rows = rows.Where(r => r.Row.Phase != nameof(Domain.Phase.Paused));
+            rows = rows.Where(r => r.Row.Phase != nameof(Domain.Phase.Paused) || r.IsPausedOnlyByCustomer);
         }
 
         if (Scope == SubscriptionScope.Resumable)
         {
-            rows = rows.Where(r =>
+            rows = rows.Where(r => !r.IsPausedOnlyByCustomer).Where(r =>
                 r.Row.Phase != nameof(Domain.Phase.Idle) || r.IsEndpointFailing || !r.HasFacts || r.Row.Deferred > 0);
+        }
+
+        if (Customer is { } customer)
+        {
+            rows = rows.Where(r => r.Row.Customer == customer && r.HasDetails);
+        }
+
+        if (Type is not null)
+        {
+            rows = WithType(rows, Type);
         }
 
         if (Rejected)
@@ -250,6 +278,18 @@ public sealed record SubscriptionListFilter(
         }
 
         return rows;
+    }
+
+    /// <summary>Uses <c>REPLACE</c>, because that is case-sensitive on every database.</summary>
+    private static IQueryable<RowConditions> WithType(IQueryable<RowConditions> rows, string type)
+    {
+        var name = $" {type} ";
+        var withoutList = $" {EventType.Lesson} ";
+        return
+            from r in rows
+            let types = r.Row.EventTypes ?? withoutList
+            where r.HasDetails && r.Row.Id != Ids.Operations && types.Replace(name, "-") != types
+            select r;
     }
 
     private static bool IsUrl(string word) => word.Contains("://", StringComparison.Ordinal);

@@ -13,12 +13,14 @@ public sealed class SubscriptionListTable(Database database)
 {
     public const string Name = "webhook_subscriptions";
 
+    internal const string CustomerIndex = "webhook_subscriptions_customer";
+
     private const string HasContactType = "integer DEFAULT 0 NOT NULL";
 
     /// <summary>SQLite binds named parameters in quadratic time, and has no round trips to save.</summary>
     private const int MaxEmbeddedRows = 5;
 
-    public static readonly TableDefinition Definition = new(Name, ColumnsFor, AddColumnsAsync);
+    public static readonly TableDefinition Definition = new(Name, ColumnsFor, MigrateAsync);
 
     /// <summary>
     /// The columns and their values. MySQL evaluates assignments in order and later ones see earlier results, so the two
@@ -46,6 +48,14 @@ public sealed class SubscriptionListTable(Database database)
         ("filter_failing_since", r => r.Facts?.Filter.FailingSince?.ToUniversalTime()),
         ("client_certificate_expires_at", r => r.Facts?.Certificates.Client?.ToUniversalTime()),
         ("trusted_ca_expires_at", r => r.Facts?.Certificates.TrustedCa?.ToUniversalTime()),
+        ("details_sequence", r => r.Facts is { LacksTypes: false } ? r.Record : null),
+        ("customer", r => r.Customer),
+        ("name", r => r.Name),
+        ("operator_paused", r => r.PausedBy?.Contains(PauseOwner.Operator) == true ? 1 : 0),
+        ("customer_paused_at", r => r.CustomerPausedAt?.ToUniversalTime()),
+        ("event_types", r => r.EventTypes is null ? null : $" {string.Join(' ', r.EventTypes)} "),
+        ("filter_left_out_types", r => r.Facts?.Filter.LeftOutTypes?.ToString()),
+        ("filter_failing_types", r => r.Facts?.Filter.FailingTypes?.ToString()),
         ("updated_at", _ => DateTimeOffset.UtcNow),
         ("sequence_number", r => r.Record),
         ("generation", r => r.Generation),
@@ -92,8 +102,8 @@ public sealed class SubscriptionListTable(Database database)
         return engine.OnConflictUpdate(Name, "id", Columns.Skip(1).Select(c => c.Name), isReplaced);
     }
 
-    /// <summary>Adds the columns that older versions lack.</summary>
-    private static async Task AddColumnsAsync(
+    /// <summary>Adds the columns that older versions lack, and the index.</summary>
+    private static async Task MigrateAsync(
         DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
         var time = $"{engine.TimeType} NULL";
@@ -104,11 +114,13 @@ public sealed class SubscriptionListTable(Database database)
         // old data: 0.5
         await TableDefinition.AddColumnAsync(connection, Name, "last_delivered_at", time, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "oldest_queued_at", time, cancellationToken);
-        // old data: 0.8
+        // old data: 0.22
         foreach (var (column, type) in FactColumnsFor(engine))
         {
             await TableDefinition.AddColumnAsync(connection, Name, column, $"{type} NULL", cancellationToken);
         }
+
+        await TableDefinition.AddIndexAsync(connection, engine, Name, CustomerIndex, "customer, id", cancellationToken);
     }
 
     private static (string Name, string Type)[] FactColumnsFor(DatabaseEngine engine) =>
@@ -122,6 +134,14 @@ public sealed class SubscriptionListTable(Database database)
         ("filter_failing_since", engine.TimeType),
         ("client_certificate_expires_at", engine.TimeType),
         ("trusted_ca_expires_at", engine.TimeType),
+        ("details_sequence", "bigint"),
+        ("customer", engine.IdType),
+        ("name", engine.ShortTextType),
+        ("operator_paused", "integer"),
+        ("customer_paused_at", engine.TimeType),
+        ("event_types", engine.LongTextType),
+        ("filter_left_out_types", engine.LongTextType),
+        ("filter_failing_types", engine.LongTextType),
     ];
 
     private static string ColumnsFor(DatabaseEngine engine)
@@ -225,19 +245,75 @@ internal sealed class SubscriptionListRecord
     [Column("trusted_ca_expires_at")]
     public DateTimeOffset? TrustedCaExpiresAt { get; set; }
 
-    public SubscriptionListRow ToRow() =>
-        new(Id, Host, Phase, Undelivered, Parked, DueAt?.ToUniversalTime(), Generation, SequenceNumber)
+    /// <summary>Like <see cref="FactsSequence"/>, for the columns below, which 0.22.0 and older do not update.</summary>
+    [Column("details_sequence")]
+    public long? DetailsSequence { get; set; }
+
+    [Column("customer")]
+    public string? Customer { get; set; }
+
+    [Column("name")]
+    public string? Name { get; set; }
+
+    /// <summary>0 or 1.</summary>
+    [Column("operator_paused")]
+    public int? IsPausedByOperator { get; set; }
+
+    [Column("customer_paused_at")]
+    public DateTimeOffset? CustomerPausedAt { get; set; }
+
+    /// <summary>Each name is between spaces, so that a search matches only whole names. Null if there is no list.</summary>
+    [Column("event_types")]
+    public string? EventTypes { get; set; }
+
+    [Column("filter_left_out_types")]
+    public string? FilterLeftOutTypes { get; set; }
+
+    [Column("filter_failing_types")]
+    public string? FilterFailingTypes { get; set; }
+
+    public SubscriptionListRow ToRow()
+    {
+        var row = new SubscriptionListRow(
+            Id, Host, Phase, Undelivered, Parked, DueAt?.ToUniversalTime(), Generation, SequenceNumber)
         {
             FailingSince = FailingSince?.ToUniversalTime(),
             HasContact = HasContact == 1,
             LastError = LastError,
             LastDeliveredAt = LastDeliveredAt?.ToUniversalTime(),
             OldestQueuedAt = Undelivered > 0 ? OldestQueuedAt?.ToUniversalTime() : null,
-            Facts = FactsSequence != SequenceNumber ? null : new ListedFacts(
-                IsEndpointWorking == 1,
-                Deferred ?? 0,
-                HeldBytes ?? 0,
-                new(FilterLeftOut ?? 0, FilterLeftOutSince?.ToUniversalTime(), FilterFailingSince?.ToUniversalTime()),
-                new(ClientCertificateExpiresAt?.ToUniversalTime(), TrustedCaExpiresAt?.ToUniversalTime())),
+            Facts = FactsSequence == SequenceNumber ? ToFacts() : null,
         };
+        if (DetailsSequence != SequenceNumber)
+        {
+            // An older version cannot host a subscription that has a customer or a name.
+            return row with { PausedBy = Pauses.From(byOperator: Phase == nameof(Domain.Phase.Paused), byCustomer: false) };
+        }
+
+        return row with
+        {
+            Customer = Customer,
+            Name = Name,
+            PausedBy = Pauses.From(byOperator: IsPausedByOperator == 1, byCustomer: CustomerPausedAt is not null),
+            CustomerPausedAt = CustomerPausedAt?.ToUniversalTime(),
+            EventTypes = EventTypeList.Parse(EventTypes),
+        };
+    }
+
+    private ListedFacts ToFacts()
+    {
+        var hasTypes = DetailsSequence == SequenceNumber;
+        var filter = new FilterFacts(
+            FilterLeftOut ?? 0, FilterLeftOutSince?.ToUniversalTime(), FilterFailingSince?.ToUniversalTime())
+        {
+            LeftOutTypes = hasTypes ? EventTypeList.Parse(FilterLeftOutTypes) : null,
+            FailingTypes = hasTypes ? EventTypeList.Parse(FilterFailingTypes) : null,
+        };
+        var certificates = new CertificateExpiries(
+            ClientCertificateExpiresAt?.ToUniversalTime(), TrustedCaExpiresAt?.ToUniversalTime());
+        return new ListedFacts(IsEndpointWorking == 1, Deferred ?? 0, HeldBytes ?? 0, filter, certificates)
+        {
+            LacksTypes = !hasTypes,
+        };
+    }
 }

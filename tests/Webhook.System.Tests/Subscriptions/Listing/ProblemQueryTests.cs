@@ -31,12 +31,16 @@ public sealed class ProblemQueryTests : IDisposable
         await database.WriteAsync(connection => connection.ExecuteAsync("UPDATE webhook_subscriptions SET sequence_number = 2 WHERE id LIKE 's-1%'"));
         await database.WriteAsync(connection =>
             connection.ExecuteAsync("UPDATE webhook_subscriptions SET facts_sequence = NULL WHERE id LIKE '%7'"));
+        // old data: 0.22 updates a row with its facts, but without its details.
+        await database.WriteAsync(connection => connection.ExecuteAsync(
+            "UPDATE webhook_subscriptions SET sequence_number = 3, facts_sequence = 3 WHERE id LIKE 's-2%'"));
 
         var search = new SubscriptionListSearch(table, null, Delivery, new FakeTimeProvider(Now));
         var rows = (await search.SortedAsync(new(), SubscriptionListOrder.By(SubscriptionListColumn.Status), 0, 500))
             .Select(row => StatusRules.AddTo(row, Policy, Now))
             .ToList();
         Assert.DoesNotContain(rows, row => row.Record == 2 && (row.Facts is not null || row.Status == StatusRules.Healthy));
+        Assert.DoesNotContain(rows, row => row.Record == 3 && (row.Facts is null || row.Status == StatusRules.Healthy));
         var worst = rows.Select(row => row.Problems is [var first, ..] ? (int)first.Kind : int.MaxValue).ToList();
         Assert.Equal(worst.Order(), worst);
 

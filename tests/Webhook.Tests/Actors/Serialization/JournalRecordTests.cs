@@ -41,6 +41,8 @@ public sealed class JournalRecordTests
         new SubscriptionCancelled(At),
         new SubscriptionPaused(At),
         new SubscriptionResumed("by hand", At),
+        new CustomerPauseBegan(At),
+        new CustomerPauseEnded(At),
         new EventAccepted("event-1", At, Payload),
         new EventsDelivered([new EventDelivered(Attempt with { Outcome = Outcome.Delivered, Status = 200 }, true)], At),
         new EventsAccepted(
@@ -343,6 +345,24 @@ public sealed class JournalRecordTests
         Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record));
     }
 
+    [Theory]
+    [InlineData("acme", null, "customer")]
+    [InlineData(null, "HR système", "name")]
+    public void A_customer_or_a_name_has_the_stored_formats_that_the_previous_release_cannot_read(
+        string? customer, string? name, string variant)
+    {
+        var settings = Settings with { Customer = customer, Name = name };
+        object[] records =
+        [
+            new SubscriptionCreated(1, settings, At),
+            new SettingsChanged(settings, At, IsOtherEndpoint: false),
+            new SubscriptionRecreated(settings, At),
+            new SubscriptionSnapshot(Full() with { Settings = settings, CustomerPausedAt = customer is null ? null : At }, []),
+        ];
+        Assert.Equal(["sc8", "ss8", "sa6", "st10"], records.Select(JournalRecords.Table.ManifestOf));
+        Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record, variant));
+    }
+
     [Fact]
     public void A_filter_keeps_its_stored_format()
     {
@@ -469,7 +489,8 @@ public sealed class JournalRecordTests
             RestoredNumber = 10,
             IsCancelled = true,
             CancelledAt = At.AddHours(1),
-            IsPaused = true,
+            IsPausedByOperator = true,
+            CustomerPausedAt = At.AddHours(6),
             PausedAt = At.AddHours(2),
             IsSuspended = true,
             LateRetries = new LateRetries(At, new Backoff(At, At.AddHours(3))),

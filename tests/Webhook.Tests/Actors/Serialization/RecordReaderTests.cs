@@ -20,7 +20,10 @@ public sealed class RecordReaderTests
     private static readonly Type[] Creations = [typeof(SubscriptionCreated), typeof(SubscriptionRecreated)];
 
     private static readonly Type[] Changes =
-        [typeof(SettingsChanged), typeof(SubscriptionCancelled), typeof(SubscriptionPaused), typeof(SubscriptionResumed)];
+    [
+        typeof(SettingsChanged), typeof(SubscriptionCancelled), typeof(SubscriptionPaused), typeof(SubscriptionResumed),
+        typeof(CustomerPauseBegan), typeof(CustomerPauseEnded),
+    ];
 
     private static readonly Type[] Failures = [typeof(EventRefused), typeof(TransformationFailed), typeof(AttemptFailed)];
     private static readonly Type[] Replays = [typeof(ParkedEventReplayed), typeof(DeliveredEventReplayed)];

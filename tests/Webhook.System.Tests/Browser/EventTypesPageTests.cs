@@ -30,24 +30,17 @@ public sealed class EventTypesPageTests(CatalogNode platform, Chromium chromium)
     }
 
     [Fact]
-    public async Task A_customer_selects_a_type_adapts_both_expressions_tests_it_and_goes_back_to_no_list()
+    public async Task A_customer_selects_a_type_chooses_its_expressions_tests_it_and_goes_back_to_no_list()
     {
         const string id = "types-1";
-        const string branches = $"type == '{Lesson}' && {{title: lesson.title}} || {{title: data.course.title}}";
         await OpenAsync(id, new { filter = Passed, transformation = "{title: lesson.title}" });
         await _window.SaysAsync(CatalogNode.Markup);
         await Box(Course).CheckAsync();
         await Expect(_window.Text("gains a first field")).ToBeInViewportAsync();
-        await Button("Save").ClickAsync();
-        await _window.SaysAsync("Not saved");
-        await Box("Filter only lessons, and send all events of other types").CheckAsync();
-        await Button("Save").ClickAsync();
-        await _window.SaysAsync("Change the transformation together");
-        await LookAsync("types-expressions");
-
-        await _window.By(AriaRole.Textbox, "Transformation").FillAsync(branches);
-        await _window.Labelled("Preview with").SelectOptionAsync($"Example of {Course}");
-        await Expect(_window.By(AriaRole.Region, "Result")).ToContainTextAsync("Fire safety");
+        await _window.By(AriaRole.Radio, "All events").CheckAsync();
+        await _window.By(AriaRole.Radio, "Transformed payload").CheckAsync();
+        await _window.By(AriaRole.Textbox, "Transformation").FillAsync("{title: data.course.title}");
+        await Expect(_window.By(AriaRole.Region, $"Result for {Course}")).ToContainTextAsync("Fire safety");
         await Button("Save").ClickAsync();
         await Button($"Send test of {Course}").ClickAsync();
         await _window.SaysAsync("Test delivered");
@@ -65,10 +58,20 @@ public sealed class EventTypesPageTests(CatalogNode platform, Chromium chromium)
         await _window.SaysAsync($"{Course}: Test delivered");
         await _window.LeaveDialogAsync("Close");
 
+        var readsType = new
+        {
+            filter = $"type != '{Lesson}' || {Passed}",
+            transformation = "{type: type}",
+            expressions = new Dictionary<string, object> { [Course] = new { filter = "", transformation = "" } },
+        };
+        (await platform.Node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}", readsType)).EnsureSuccessStatusCode();
         await _window.OpenDialogAsync("Edit event types");
         await Box(Course).UncheckAsync();
         await Box("Send lessons without the field type").CheckAsync();
-        await Box("Remove that test. The same lessons are sent.").CheckAsync();
+        await _window.SaysAsync("sends the same lessons");
+        await Button("Save").ClickAsync();
+        await Expect(_window.By(AriaRole.Textbox, "Transformation")).ToBeFocusedAsync();
+        await LookAsync("types-back");
         await _window.By(AriaRole.Textbox, "Transformation").FillAsync("{title: lesson.title}");
         await _window.LeaveDialogAsync("Save");
         Assert.Null(await ReadListAsync(id));
@@ -97,16 +100,13 @@ public sealed class EventTypesPageTests(CatalogNode platform, Chromium chromium)
     }
 
     [Fact]
-    public async Task A_filter_on_the_learner_gets_no_correction_and_is_written_in_the_same_save()
+    public async Task A_customer_without_expressions_just_ticks_a_type()
     {
         const string id = "types-3";
-        await OpenAsync(id, new { filter = $"user.id == '1' && {Passed}" });
+        await OpenAsync(id, new { });
         await Box(Course).CheckAsync();
-        await _window.SaysAsync("Keep conditions on user outside");
-        await Expect(_window.By(AriaRole.Region, "Corrected filter")).ToHaveCountAsync(0);
-
-        await _window.By(AriaRole.Textbox, "Condition").FillAsync($"user.id == '2' && (type != '{Lesson}' || {Passed})");
-        await _window.SaysAsync($"For the example of {Course}, the filter gives false");
+        await _window.SaysAsync("starts to receive");
+        await Expect(_window.Page.GetByRole(AriaRole.Radio)).ToHaveCountAsync(0);
         await Button("Save").ClickAsync();
 
         await _window.SaysAsync("Test your endpoint");

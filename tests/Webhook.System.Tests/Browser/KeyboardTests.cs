@@ -159,6 +159,12 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
             await Window.SaysAsync("What changes");
             await CheckAsync(Confirmation, "Save");
         });
+        await CheckAsync("FilterDialog", "Edit filter", asks: true, prepare: async () =>
+        {
+            await Window.Labelled("Passed lessons").PressAsync("Space");
+            await Button("Copy the filter of lesson.completed").PressAsync("Enter");
+            await Window.SaysAsync("Check the filter");
+        });
     }
 
     /// <summary>Opens a dialog by a button or its menu, goes round it, and leaves it with Escape.</summary>

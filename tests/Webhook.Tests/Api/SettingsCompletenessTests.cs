@@ -104,8 +104,8 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
 
     private static readonly string[] NotInCard =
     [
-        // FilterFact shows the filter.
-        "filter",
+        // FilterFact and TransformationFact show each type's expressions.
+        "filter", "transformation", "expressions",
         // The certificate stands for its key.
         "client_key",
     ];
@@ -526,6 +526,12 @@ public sealed class SettingsCompletenessTests : IClassFixture<KeyedNode>, IDispo
     [MemberData(nameof(Settings))]
     public async Task The_form_saves_typed_text_also_from_a_draft_which_has_no_secret_or_upload(string name)
     {
+        // Each event type has a field of its own. SettingsFormTests covers those.
+        if (name == "transformation")
+        {
+            return;
+        }
+
         if (NotPlainText.Contains(name))
         {
             Assert.True(FindText<SettingsDraft>(name) is null, $"SettingsDraft must not have the value of {name}.");

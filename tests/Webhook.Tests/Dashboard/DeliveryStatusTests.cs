@@ -365,6 +365,31 @@ public sealed class DeliveryStatusTests
     }
 
     [Fact]
+    public void An_event_of_an_unselected_type_needs_its_type_selected_before_the_replay()
+    {
+        var view = View(Phase.Idle) with { Parked = 1, Transformation = "user.id" };
+        var reason = view.Selection.Prepare(view.Id, SampleEvent.Create("course.completed")).WithheldReason;
+        var parked = view with { ParkedReason = Attempt(Outcome.TransformationFailed, null, reason) };
+
+        Assert.Equal([Remedy.ChangeEventTypes, Remedy.Replay], Lead(parked, []).Remedies);
+        Assert.Equal([Remedy.Replay], Lead(parked with { EventTypes = ["course.completed"] }, []).Remedies);
+    }
+
+    [Fact]
+    public void Another_types_failed_transformation_is_edited_although_lessons_have_none()
+    {
+        var parked = View(Phase.Idle) with
+        {
+            Parked = 1,
+            ParkedReason = Attempt(Outcome.TransformationFailed, null, "Transformation failed."),
+            EventTypes = ["course.completed"],
+            Expressions = new Dictionary<string, TypeExpressions> { ["course.completed"] = new(null, "data.id") },
+        };
+
+        Assert.Equal(Remedy.ChangeTransformation, Lead(parked, []).Remedy);
+    }
+
+    [Fact]
     public void Failed_transformation_names_its_event_and_is_edited_before_the_replay()
     {
         var failure = Attempt(Outcome.TransformationFailed, null, "Transformation failed.") with { EventId = "lesson-7" };

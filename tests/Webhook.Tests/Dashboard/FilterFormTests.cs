@@ -23,6 +23,15 @@ public sealed class FilterFormTests
     }
 
     [Theory]
+    [InlineData("type != 'lesson.completed' || score_percent >= `80`", "lesson.completed", "MinimumScore")]
+    [InlineData("type != 'lesson.completed' || score_percent >= `80`", "course.completed", "All")]
+    [InlineData("type != 'lesson.completed' || score_percent >= `80`", null, "Expression")]
+    [InlineData("type != 'lesson.completed' || score_percent >= `80` && user.id == '7'", "lesson.completed", "Expression")]
+    [InlineData("score_percent >= `80`", "course.completed", "Expression")]
+    public void A_preset_is_recognized_by_what_it_does_for_the_type(string expression, string? label, string kind) =>
+        Assert.Equal(kind, FilterForm.Parse(expression, label).Kind.ToString());
+
+    [Theory]
     [InlineData(" 72,5 %", "score_percent >= `72.5`")]
     [InlineData("080", "score_percent >= `80`")]
     [InlineData("101", "")]

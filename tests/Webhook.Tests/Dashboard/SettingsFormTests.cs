@@ -22,7 +22,7 @@ public sealed class SettingsFormTests
         form.Headers.Add(new SecretInput("", isSet: false));
         Assert.Equal((SettingsChange.None, (CommandRejected?)null), (form.Change, form.Problem));
 
-        form.Transformation = "";
+        form.Selection.InputOf("lesson.completed").Transformation = "";
         form.Authorization.Value = "Bearer new";
         form.Headers[1].IsRemoved = true;
         (form.Headers[2].Name, form.Headers[2].Value) = (" X-New ", "value");
@@ -38,6 +38,20 @@ public sealed class SettingsFormTests
         again.Authorization.Value = "Bearer new";
         again.Headers[2].Value = "value";
         Assert.Equal(expected, again.Change);
+    }
+
+    [Fact]
+    public void Each_types_transformation_is_saved_also_from_a_draft()
+    {
+        var view = View with { EventTypes = ["course.completed", "lesson.completed"] };
+        var form = new SettingsForm(view);
+        Assert.Equal(SettingsChange.None, form.Change);
+
+        form.Selection.InputOf("lesson.completed").Transformation = "lesson";
+        form.Selection.InputOf("course.completed").Transformation = "data";
+
+        var saved = view.Selection.After(Reload(form, view).Change);
+        Assert.Equal(("lesson", "data"), (saved.For(null).Transformation, saved.For("course.completed").Transformation));
     }
 
     [Fact]

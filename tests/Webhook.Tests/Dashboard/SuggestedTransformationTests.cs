@@ -27,6 +27,18 @@ public sealed class SuggestedTransformationTests
         Assert.Null(SuggestedTransformation.For(Lacking(field), suggested.Expression));
     }
 
+    [Theory]
+    [InlineData("""{"type":"a","user":{"id":"7"}}""", """{"type":"a","user":{"id":"7","ext_uid":"7"}}""")]
+    [InlineData("""{"type":"a"}""", """{"type":"a"}""")]
+    public void The_suggestion_for_another_type_leaves_an_event_without_a_learner_unchanged(string payload, string sent)
+    {
+        var suggested = SuggestedTransformation.For(Lacking("user.ext_uid") with { Type = "a" }, null)!;
+
+        var transformed = PayloadTransformer.Transform(suggested.Expression, Encoding.UTF8.GetBytes(payload));
+
+        Assert.Equal(sent, Encoding.UTF8.GetString(transformed.Body.Span));
+    }
+
     [Fact]
     public void The_fallback_for_a_payload_field_has_the_type_of_that_field()
     {

@@ -21,7 +21,7 @@ public sealed class UnreadableSettingsTests(SharedNode shared) : IClassFixture<S
         var failingReads = ActivatorUtilities.CreateInstance<SubscriptionOperations>(
             shared.Node.Services, UnansweredClient.Create<GetSubscription>(shared.Node));
         var editor = new Editor((await working.ReadAsync(Callers.Staff(ApiRole.Operator), id)).Value!.View);
-        editor.Form.Transformation = "user";
+        editor.Form.Selection.InputOf("lesson.completed").Transformation = "user";
         await using var renderer = new StaticHtmlRenderer(shared.Node.Services, NullLoggerFactory.Instance);
         await renderer.Dispatcher.InvokeAsync(() => renderer.BeginRenderingComponent(editor, ParameterView.Empty));
 

@@ -25,12 +25,12 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
     internal static ChangeResult From<T>(Result<T> result, Func<T, ChangeResult> describe)
         where T : class => result.IsRejected ? From(result.Rejection) : describe(result.Value);
 
-    internal static ChangeResult From(CommandRejected rejected) => new(
-        Severity.Error, rejected.Field is { } field ? $"{LabelFor(field)}: {rejected.Detail}" : rejected.Detail,
-        rejected.ErrorKind)
+    internal static ChangeResult From(CommandRejected rejected)
     {
-        Rejection = rejected,
-    };
+        rejected = ExpressionErrors.Reword(rejected);
+        var text = rejected.Field is { } field ? $"{LabelFor(field)}: {rejected.Detail}" : rejected.Detail;
+        return new(Severity.Error, text, rejected.ErrorKind) { Rejection = rejected };
+    }
 
     /// <summary>Describes why the facts for a dialog could not be read.</summary>
     internal static ChangeResult FromFailedRead(CommandRejected rejected) =>
@@ -145,11 +145,12 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         "headers" => "Custom headers",
         "transformation" => "Transformation",
         "filter" => "Filter",
+        "expressions" => "Filters and transformations",
         "event_types" => "Event types",
         "contact_email" => "Contact email",
         "customer" => "Customer",
         "name" => "Name",
         "max_in_flight" => "Max concurrent requests",
-        _ => field,
+        _ => ExpressionErrors.LabelFor(field) ?? field,
     };
 }

@@ -1,85 +1,115 @@
 using Webhook.Cluster.Catalog;
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
-/// <summary>The choices in the dialog for event types, with the edits of the expressions that those choices need.</summary>
-/// <param name="view">The subscription when the dialog opened.</param>
+/// <summary>What the dialog for event types offers and asks, and what its choices would do.</summary>
+/// <param name="form">The user's input.</param>
 /// <param name="catalog">The types to offer.</param>
-internal sealed class EventTypesForm(SubscriptionView view, IReadOnlyList<CatalogEntry> catalog)
+/// <param name="readsType">Whether an expression reads the field <c>type</c>.</param>
+internal sealed class EventTypesForm(SelectionForm form, IReadOnlyList<CatalogEntry> catalog, Func<string, bool> readsType)
 {
-    private readonly TypeSelection _stored = view.Selection;
-    private readonly IReadOnlyList<string> _storedTypes = view.EventTypes ?? [EventType.Lesson];
-    private readonly SortedSet<string> _ticked = new(view.EventTypes ?? [EventType.Lesson], StringComparer.Ordinal);
+    private readonly List<string> _names = [.. catalog.Select(entry => entry.Name)];
 
-    /// <summary>The catalog's names, then the selected names that it lacks.</summary>
-    public IEnumerable<string> Names => catalog.Select(entry => entry.Name).Union(_storedTypes, StringComparer.Ordinal);
-
-    public bool RemovesList { get; set; }
-
-    public bool CanRemoveList => _stored.List is not null && HasOnlyLessons;
-
-    /// <summary>The list to save. A subscription gets none until another type is ticked.</summary>
-    public EventTypeList? List => HasOnlyLessons && (RemovesList || _stored.List is null) ? null : [.. _ticked];
-
-    public string? Problem => _ticked.Count == 0 ? "Select at least one event type." : EventTypeList.CheckNames(_ticked);
-
-    public bool StopsLessons => _storedTypes.Contains(EventType.Lesson) && !IsTicked(EventType.Lesson);
-
-    public SettingsChange Change => SettingsChange.None with
+    /// <summary>The catalog's names, then the selected names that it lacks. Those stay when they are unticked.</summary>
+    public IReadOnlyList<string> Names
     {
-        EventTypes = new Optional<string>(ChangesList, ChangesList ? List?.ToString() : null),
-        WithoutLessons = StopsLessons,
-    };
-
-    public bool HasEdits => ChangesList;
-
-    private bool HasOnlyLessons => _ticked.Count == 1 && IsTicked(EventType.Lesson);
-
-    private bool ChangesList => !Equals(List, _stored.List);
-
-    public CatalogEntry? Find(string name) => catalog.FirstOrDefault(entry => entry.Name == name);
-
-    public bool IsTicked(string name) => _ticked.Contains(name);
-
-    public void Tick(string name, bool isTicked)
-    {
-        if (isTicked)
+        get
         {
-            _ticked.Add(name);
-        }
-        else
-        {
-            _ticked.Remove(name);
+            _names.AddRange([.. Stored.Types.Union(form.Types).Except(_names)]);
+            return _names;
         }
     }
 
-    /// <summary>A sentence for each effect of saving the list.</summary>
+    public bool CanRemoveList => Stored.List is not null && form.Types is [EventType.Lesson];
+
+    public string? Problem => form.Types.Count == 0 ? "Select at least one event type." : EventTypeList.CheckNames(form.Types);
+
+    public bool StopsLessons => Stored.Selects(null) && !form.IsTicked(EventType.Lesson);
+
+    /// <summary>The types whose filter the form shows. An edited field stays, because it will be saved.</summary>
+    public IReadOnlyList<string> Filters => ListTypes(input => input.IsFilterEdited || (FilterBreaks && IsLesson(input)));
+
+    /// <inheritdoc cref="Filters"/>
+    public IReadOnlyList<string> Transformations =>
+        ListTypes(input => input.IsTransformationEdited || (TransformationBreaks && IsLesson(input)));
+
+    /// <summary>A customer without expressions just ticks types.</summary>
+    public bool ShowsExpressions => (Stored.HasExpressions && form.NamesTypes) || Filters.Count + Transformations.Count > 0;
+
+    /// <summary>Introduces the fields below the list.</summary>
+    public string? Instruction
+    {
+        get
+        {
+            if (NewTypes.Count > 0)
+            {
+                return "Choose a filter and a body for each new type. The other types keep their own.";
+            }
+
+            return FilterBreaks || TransformationBreaks
+                ? "Lessons will no longer have the field type, so these expressions must not read it."
+                : null;
+        }
+    }
+
+    private TypeSelection Stored => form.Stored;
+
+    private List<string> NewTypes => [.. form.Types.Where(type => form.InputOf(type).IsNew)];
+
+    private bool RemovesList => Stored.List is not null && form.List is null;
+
+    private bool FilterBreaks => !form.RemovesGuard && Breaks(Stored.For(null).Filter);
+
+    private bool TransformationBreaks => Breaks(Stored.For(null).Transformation);
+
+    public CatalogEntry? Find(string name) => catalog.FirstOrDefault(entry => entry.Name == name);
+
+    /// <summary>A sentence for each effect of saving the list, starting with what the user must still do.</summary>
     public IEnumerable<string> DescribeEffects()
     {
-        if (_ticked.Except(_storedTypes).ToList() is [_, ..] added)
+        var unanswered = NewTypes.FindAll(type => form.InputOf(type) is { FilterText: null } or { TransformationText: null });
+        if (unanswered.Count > 0)
+        {
+            yield return $"Below the list, choose what to send for {EventTypeList.Describe(unanswered)}.";
+        }
+
+        if (form.Types.Except(Stored.Types).ToList() is [_, ..] added)
         {
             yield return $"Your endpoint starts to receive {string.Join(", ", added)}. Earlier events are not sent.";
         }
 
-        if (_storedTypes.Except(_ticked).ToList() is [_, ..] removed)
+        if (Stored.Types.Except(form.Types).ToList() is [_, ..] removed)
         {
+            var withheld = removed.FindAll(Stored.After(form.Change).Withholds);
             yield return $"Your endpoint stops receiving {string.Join(", ", removed)}. New events of an unselected type are not "
-                + "kept, so they cannot be replayed later. Queued events are still delivered.";
+                + "kept, so they cannot be replayed later. "
+                + (withheld.Count == 0
+                    ? "Queued events are still delivered."
+                    : $"Queued events of {string.Join(", ", withheld)} are parked, because they have no transformation.");
         }
 
-        if (_stored.List is null && List is not null && IsTicked(EventType.Lesson))
+        if (Stored.List is null && form.List is not null && form.IsTicked(EventType.Lesson))
         {
-            yield return $"Each lesson gains a first field, \"type\": \"{EventType.Lesson}\". Your endpoint must check that "
-                + "field, because other types have no lesson.";
+            yield return form.InputOf(EventType.Lesson).TransformationText is ""
+                ? $"Each lesson gains a first field, \"type\": \"{EventType.Lesson}\". Your endpoint must check that field, "
+                    + "because other types have no lesson."
+                : $"Each lesson gains a first field, \"type\": \"{EventType.Lesson}\". Your transformation decides whether it is "
+                    + "sent. Your endpoint must tell lessons from the other types.";
         }
 
-        if (_stored.List is not null && List is null)
+        if (RemovesList)
         {
-            yield return "Lessons no longer have the field type.";
+            yield return "Lessons no longer have the field type."
+                + (form.RemovesGuard ? " Your filter stops testing that field, and sends the same lessons." : "");
         }
     }
 
+    private static bool IsLesson(TypeInput input) => input.Type == EventType.Lesson;
+
+    private bool Breaks(string? expression) => RemovesList && expression is not null && readsType(expression);
+
+    private List<string> ListTypes(Func<TypeInput, bool> isShown) =>
+        [.. form.Types.Select(form.InputOf).Where(input => input.IsNew || isShown(input)).Select(input => input.Type)];
 }

@@ -4,9 +4,9 @@ using System.Text.Json;
 namespace Webhook.Cluster.Dashboard.Subscription;
 
 /// <summary>A custom field and its values, most common first, both as a JMESPath condition spells them.</summary>
-internal sealed record CustomFieldExample(string Path, IReadOnlyList<string> Values)
+public sealed record CustomFieldExample(string Path, IReadOnlyList<string> Values)
 {
-    public static List<CustomFieldExample> From(IEnumerable<ReadOnlyMemory<byte>> payloads) =>
+    internal static List<CustomFieldExample> From(IEnumerable<ReadOnlyMemory<byte>> payloads) =>
     [
         .. payloads.SelectMany(FieldsOf).GroupBy(field => field.Name, field => LiteralOf(field.Value))
             .OrderBy(field => field.Key, StringComparer.OrdinalIgnoreCase)

@@ -2,27 +2,34 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
-internal enum FilterKind
+public enum FilterKind
 {
     All,
     Passed,
     MinimumScore,
     Lessons,
     Expression,
+
+    /// <summary>The user has not yet chosen a filter for a new event type.</summary>
+    Unanswered,
 }
 
-/// <summary>The filter dialog's choices. Only the expression is stored, so the choices are recognized from its text.</summary>
+/// <summary>One filter's choices. Only the expression is stored, so the choices are recognized from its text.</summary>
 internal sealed partial class FilterForm
 {
     private const string PassedExpression = "score_percent >= lesson.retake_score";
 
-    public FilterKind Kind { get; set; }
+    // old data: 0.22
+    /// <summary>Starts a preset that was saved when one filter served all types.</summary>
+    private const string LessonGuard = $"type != '{EventType.Lesson}' || ";
 
-    /// <summary>With a list of event types, the choices about lessons let other types pass.</summary>
-    public bool HasList { get; set; }
+    private bool _hasList;
+
+    public FilterKind Kind { get; set; }
 
     public string Score { get; set; } = "80";
 
@@ -39,6 +46,7 @@ internal sealed partial class FilterForm
     /// <summary>What the user must still enter; null if <see cref="Expression"/> is complete.</summary>
     public string? Problem => Kind switch
     {
+        FilterKind.Unanswered => "Choose which events to send.",
         FilterKind.MinimumScore when ParseScore() is null => "Enter a score from 0 to 100.",
         FilterKind.Lessons when LessonIds.Count == 0 => "Enter at least one lesson ID.",
         FilterKind.Expression when string.IsNullOrWhiteSpace(Custom) => "Enter a condition.",
@@ -62,8 +70,10 @@ internal sealed partial class FilterForm
         FilterKind.MinimumScore => $"Score of at least {Score}%, or no score",
         FilterKind.Lessons => $"{(LessonIds.Count == 1 ? "Lesson" : "Lessons")} {FormatList(LessonIds)}",
         FilterKind.Expression => Custom,
-        _ => HasList ? "None" : "None (all lessons)",
+        _ => _hasList ? "None" : "None (all lessons)",
     };
+
+    public FilterDraft Draft => new(Kind, Score, Lessons, Custom);
 
     [GeneratedRegex("^score_percent >= `(.+)`$")]
     private static partial Regex ScorePattern { get; }
@@ -85,13 +95,14 @@ internal sealed partial class FilterForm
             : id;
 
     /// <summary>
-    /// Selects the choice that produces exactly this expression, so that saving again never changes what a filter does. With a
-    /// list, the expression may lack the test of the type, which it can only do while lessons are the only type.
+    /// Selects the choice that does exactly what the expression does for a type, whose <see cref="TypeSelection.LabelOf"/> is
+    /// <paramref name="label"/>. Its <see cref="Expression"/> differs only by a preset's test of <c>type</c>.
     /// </summary>
-    public static FilterForm Parse(string? expression, bool hasList = false)
+    public static FilterForm Parse(string? expression, string? label = null)
     {
         expression ??= "";
-        var condition = expression;
+        var isGuarded = label is not null && expression.StartsWith(LessonGuard, StringComparison.Ordinal);
+        var condition = isGuarded ? expression[LessonGuard.Length..] : expression;
         FilterForm[] choices =
         [
             new(),
@@ -99,11 +110,18 @@ internal sealed partial class FilterForm
             new() { Kind = FilterKind.MinimumScore, Score = ScorePattern.Match(condition).Groups[1].Value },
             new() { Kind = FilterKind.Lessons, Lessons = ReadLessons(condition) },
         ];
-        var form = Array.Find(choices, choice => choice.Expression == condition)
-            ?? new FilterForm { Kind = FilterKind.Expression, Custom = expression };
-        form.HasList = hasList;
+        var form = Array.Find(choices, choice => choice.Expression == condition) switch
+        {
+            { } preset when TypeSelection.IsLesson(label) || preset.Kind == FilterKind.All => preset,
+            not null when isGuarded => new FilterForm(),
+            _ => new FilterForm { Kind = FilterKind.Expression, Custom = expression },
+        };
+        form._hasList = label is not null;
         return form;
     }
+
+    public static FilterForm From(FilterDraft draft) =>
+        new() { Kind = draft.Kind, Score = draft.Score, Lessons = draft.Lessons, Custom = draft.Custom };
 
     /// <summary>Switches to another choice. A custom expression starts from the previous choice.</summary>
     public void Select(FilterKind kind)

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
@@ -14,22 +15,26 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
     /// <summary>Stands in for a hash, and matches no value.</summary>
     private const string Changed = "changed";
 
+    private const string CheckCredentials = "Check that your credentials are meant for the new URL.";
+    private const string CheckTypes = "Check what each event type sends.";
+
     internal static SettingsBaseline From(SubscriptionView view) => new(
         List(view, SettingsChange.None)
             .Where(setting => setting.Value is not null)
             .ToDictionary(setting => setting.Key, setting => Hash(setting.Value)!, StringComparer.Ordinal));
 
     /// <summary>
-    /// Lists the settings that have changed since, if <paramref name="change"/> would replace them or send a credential there.
+    /// Lists the settings that have changed since, if <paramref name="change"/> would replace them or relies on them.
     /// </summary>
     internal List<SettingConflict> FindConflicts(SubscriptionView current, SettingsChange change) =>
     [
         .. List(current, SettingsRules.Trim(change))
-            .Where(setting => setting.IsReplaced || setting.GetsCredential)
+            .Where(setting => setting.IsReplaced || setting.Advice is not null)
             .Where(setting => Hash(setting.Value) != Hashes.GetValueOrDefault(setting.Key))
             .Select(setting => new SettingConflict(setting.Label, setting.Shown ?? setting.Value, setting.IsReplaced)
             {
                 Hash = Hash(setting.Value),
+                Advice = setting.IsReplaced ? null : setting.Advice,
             }),
     ];
 
@@ -62,10 +67,13 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
         [
             Text("Callback URL", view.CallbackUrl, change.CallbackUrl) with
             {
-                GetsCredential = setsAuthorization || setsHeader || authenticatesClient,
+                Advice = setsAuthorization || setsHeader || authenticatesClient ? CheckCredentials : null,
             },
             Secret("Authorization header", view.AuthorizationSet, oauth is null ? change.Authorization : Removal<Secret>()),
-            OAuthText("Token URL", view.OAuth?.TokenUrl, oauth?.TokenUrl) with { GetsCredential = authenticatesClient },
+            OAuthText("Token URL", view.OAuth?.TokenUrl, oauth?.TokenUrl) with
+            {
+                Advice = authenticatesClient ? CheckCredentials : null,
+            },
             OAuthText("Client ID", view.OAuth?.ClientId, oauth?.ClientId),
             OAuthText("Scope", view.OAuth?.Scope, oauth?.Scope),
             OAuthText("Audience", view.OAuth?.Audience, oauth?.Audience),
@@ -78,15 +86,7 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
             {
                 Shown = view.TrustedCa is null ? null : string.Join("; ", view.TrustedCa.Select(ca => ca.Subject)),
             },
-            Text("Transformation", view.Selection.For(null).Transformation, change.Transformation),
-            Text("Filter", view.Selection.For(null).Filter, change.Filter) with
-            {
-                Shown = FilterForm.Parse(view.Selection.For(null).Filter, view.EventTypes is not null).Summary,
-            },
-            Text("Event types", view.Selection.List?.ToString(), change.EventTypes) with
-            {
-                Shown = view.EventTypes is null ? null : string.Join(", ", view.EventTypes),
-            },
+            .. ListSelection(view.Selection, change),
             Text("Contact email", view.ContactEmail, change.ContactEmail),
             new(
                 "Max concurrent requests", $"{view.MaxInFlight}",
@@ -101,6 +101,40 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
             var isSet = view.HeadersSet?.Contains(name, StringComparer.OrdinalIgnoreCase) == true;
             var headers = change.Headers.Value ?? HeaderCollection.None;
             return Secret($"{name} header", isSet, new Optional<Secret>(headers.Contains(name), headers[name]));
+        }
+    }
+
+    private static IEnumerable<Setting> ListSelection(TypeSelection stored, SettingsChange change)
+    {
+        var changed = stored.After(change);
+        yield return Text("Event types", stored.List?.ToString(), change.EventTypes) with
+        {
+            Shown = stored.List is null ? null : string.Join(", ", stored.List),
+            Advice = change.NamesSelection ? CheckTypes : null,
+        };
+
+        // A new type's expressions were chosen to match the others'.
+        var advice = changed.Types.All(stored.Selects) ? null : CheckTypes;
+        foreach (var type in (stored.Entries?.Keys ?? []).Union(changed.Entries?.Keys ?? []).Prepend(EventType.Lesson))
+        {
+            var (before, after) = (stored.For(type), changed.For(type));
+            yield return Expression(
+                type, TypeExpressions.TransformationField, "Transformation", before.Transformation, after.Transformation);
+            yield return Expression(type, TypeExpressions.FilterField, "Filter", before.Filter, after.Filter) with
+            {
+                Shown = FilterForm.Parse(before.Filter, stored.LabelOf(type)).Summary,
+            };
+        }
+
+        Setting Expression(string type, string field, string label, string? before, string? after)
+        {
+            var setting = new Setting(label, before, IsReplaced: before != after) { Advice = advice };
+            return setting with
+            {
+                Label = type == EventType.Lesson && !changed.SelectsOthers ? label : ExpressionErrors.LabelFor(type, field),
+                // A draft has no room for a hundred long names.
+                Key = type == EventType.Lesson ? setting.Key : Hash(TypeExpressions.FieldOf(type, field))!,
+            };
         }
     }
 
@@ -120,22 +154,25 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
     private sealed record Setting(string Label, string? Value, bool IsReplaced)
     {
         /// <summary>Header names are not case-sensitive.</summary>
-        public string Key => Label.ToUpperInvariant();
+        public string Key { get; init; } = Label.ToUpperInvariant();
 
         /// <summary>A more readable form of the value.</summary>
         public string? Shown { get; init; }
 
-        /// <summary>Whether this is a URL that would receive a credential of the change.</summary>
-        public bool GetsCredential { get; init; }
+        /// <summary>What to check if the value has changed; null unless the change relies on the value.</summary>
+        public string? Advice { get; init; }
     }
 }
 
 /// <summary>A setting that has changed while a form was open.</summary>
 /// <param name="Label">The setting's label in the form.</param>
 /// <param name="Value">The current value; null if the setting was removed.</param>
-/// <param name="IsReplaced">Whether the save would replace the value. Otherwise it would send a credential to this URL.</param>
+/// <param name="IsReplaced">Whether the save would replace the value. Otherwise the save relies on it.</param>
 public sealed record SettingConflict(string Label, string? Value, bool IsReplaced)
 {
     /// <summary>Tells apart values that are shown alike, such as two certificates with one subject.</summary>
     internal string? Hash { get; init; }
+
+    /// <summary>What to check before saving; null if the value would be replaced.</summary>
+    internal string? Advice { get; init; }
 }

@@ -8,13 +8,19 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <param name="CallbackUrl">The callback URL.</param>
 /// <param name="Authorization">The Authorization header.</param>
 /// <param name="Headers">Custom headers, in form order.</param>
-/// <param name="Transformation">The JMESPath expression.</param>
+/// <param name="Transformation">The lessons' JMESPath expression.</param>
 /// <param name="ContactEmail">The contact's email address.</param>
 /// <param name="MaxInFlight">The maximum number of concurrent requests.</param>
 public sealed record SettingsDraft(
     string? CallbackUrl, HeaderDraft Authorization, IReadOnlyList<HeaderDraft> Headers, string? Transformation,
     string? ContactEmail, string? MaxInFlight)
 {
+    internal const string NotRestored =
+        "Your unsaved settings were not restored, because the subscription was cancelled and created again.";
+
+    /// <summary>The edited transformations of other event types, by type.</summary>
+    public IReadOnlyDictionary<string, string>? OtherTransformations { get; init; }
+
     /// <summary>The OAuth fields; null if unedited.</summary>
     public OAuthDraft? OAuth { get; init; }
 

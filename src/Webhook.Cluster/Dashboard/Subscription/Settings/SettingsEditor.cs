@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Components;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Domain;
@@ -11,6 +13,10 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 public abstract class SettingsEditor : ChangeDialog
 {
     private IReadOnlyList<SettingConflict> _accepted = [];
+    private string? _savedDraft;
+
+    /// <summary>Cancelled once the dialog has a result. On a slow connection, it is disposed only later.</summary>
+    [Parameter] public CancellationToken Closed { get; set; }
 
     /// <summary>The settings that the form started from.</summary>
     private protected SettingsBaseline Baseline
@@ -22,6 +28,8 @@ public abstract class SettingsEditor : ChangeDialog
     /// <summary>Why the latest save stopped; empty if it did not.</summary>
     private protected IReadOnlyList<SettingConflict> Conflicts { get; private set; } = [];
 
+    [Inject] private Drafts Drafts { get; set; } = null!;
+
     private protected abstract Task SaveAsync();
 
     /// <summary>Accepts the conflicts that the warning lists. Any other conflict stops the save again.</summary>
@@ -32,7 +40,9 @@ public abstract class SettingsEditor : ChangeDialog
     }
 
     /// <summary>Returns null if the user has declined, or the save has ended with <see cref="Conflicts"/> or an error.</summary>
-    private protected async Task<SettingsSaved?> TrySaveAsync(SettingsChange change)
+    /// <param name="change">The edited settings.</param>
+    /// <param name="edits">Replaces the event types and expressions of <paramref name="change"/>.</param>
+    private protected async Task<SettingsSaved?> TrySaveAsync(SettingsChange change, SelectionEdits? edits = null)
     {
         if (change.ContactEmail.IsGiven && !await ConfirmLossOfAccessAsync(change.ContactEmail.Value))
         {
@@ -44,6 +54,7 @@ public abstract class SettingsEditor : ChangeDialog
             return null;
         }
 
+        change = edits?.ApplyTo(change, current.Selection) ?? change;
         // Otherwise the save is rejected anyway.
         var isSameSubscription = current.Generation == View.Generation && current.Phase != Phase.Cancelled;
         var conflicts = isSameSubscription ? Baseline.FindConflicts(current, change) : [];
@@ -61,7 +72,9 @@ public abstract class SettingsEditor : ChangeDialog
         }
 
         Conflicts = [];
-        var saved = (await RunAsync(Operations.PutAsync(Caller, View, change))).Value;
+        var saved = isSameSubscription && change == SettingsChange.None
+            ? new SettingsSaved(Created: false, current, Verification: null)
+            : (await RunAsync(Operations.PutAsync(Caller, View, change))).Value;
         if (saved is not null)
         {
             Baseline = SettingsBaseline.From(saved.View);
@@ -69,6 +82,22 @@ public abstract class SettingsEditor : ChangeDialog
         }
 
         return saved;
+    }
+
+    /// <summary>Call this after each render. Stores the draft if it has changed, or deletes it if it has become null.</summary>
+    private protected Task KeepDraftAsync<T>(string name, T? draft)
+        where T : class
+    {
+        var text = JsonSerializer.Serialize(draft);
+        var hasChanged = _savedDraft is not null && text != _savedDraft;
+        _savedDraft = text;
+        // A closed dialog's draft has been deleted, and a late render must not write it again.
+        if (!hasChanged || Closed.IsCancellationRequested)
+        {
+            return Task.CompletedTask;
+        }
+
+        return draft is null ? Drafts.DeleteAsync(name) : Drafts.SaveAsync(name, draft);
     }
 
     /// <summary>Lets a form show the current values of the settings that the user has not edited.</summary>

@@ -1,5 +1,6 @@
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
@@ -24,7 +25,8 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     public CertificateInput TrustedCa { get; } = new(isClient: false);
 
-    public string Transformation { get; set; } = view.Transformation ?? "";
+    /// <summary>Has the transformation of each selected type.</summary>
+    public SelectionForm Selection { get; } = new(view.Selection);
 
     public string ContactEmail { get; set; } = view.ContactEmail ?? "";
 
@@ -39,7 +41,8 @@ internal sealed class SettingsForm(SubscriptionView view)
     public CommandRejected? HostChange => HostChangeRules.Check(Stored, Edits);
 
     /// <summary>A change that contains only the edited fields.</summary>
-    public SettingsChange Change => Edits with { KeepCredentials = KeepCredentials && HostChange is not null };
+    public SettingsChange Change =>
+        Selection.Edits.ApplyTo(Edits with { KeepCredentials = KeepCredentials && HostChange is not null }, Stored.Selection);
 
     private SettingsChange Edits => SettingsChange.None with
     {
@@ -51,7 +54,6 @@ internal sealed class SettingsForm(SubscriptionView view)
         ClientKey = ClientCertificate.Key,
         TrustedCa = TrustedCa.Certificates,
         Headers = SecretInput.ToHeaders(Headers),
-        Transformation = IfEdited(Transformation, Stored.Transformation),
         ContactEmail = IfEdited(ContactEmail, Stored.ContactEmail),
         MaxInFlight = ParsedMaxInFlight == Stored.MaxInFlight ? default : new Optional<int?>(true, ParsedMaxInFlight),
     };
@@ -74,11 +76,12 @@ internal sealed class SettingsForm(SubscriptionView view)
             IfEdited(CallbackUrl, Stored.CallbackUrl).Value,
             Authorization.Draft,
             [.. Headers.Select(header => header.Draft)],
-            IfEdited(Transformation, Stored.Transformation).Value,
+            Selection.Draft.Transformations.GetValueOrDefault(EventType.Lesson),
             IfEdited(ContactEmail, Stored.ContactEmail).Value,
             ParsedMaxInFlight == Stored.MaxInFlight ? null : MaxInFlight)
         {
             OAuth = OAuth.Change.IsGiven || OAuth.ClientSecret.IsUndecided ? OAuth.Draft : null,
+            OtherTransformations = Selection.Draft.Transformations.Where(edit => edit.Key != EventType.Lesson).ToDictionary(),
             EditsClientCertificate = ClientCertificate.IsEdited,
             EditsTrustedCa = TrustedCa.IsEdited,
         };
@@ -101,7 +104,7 @@ internal sealed class SettingsForm(SubscriptionView view)
     {
         CallbackUrl = draft.CallbackUrl ?? CallbackUrl;
         Authorization = SecretInput.From(draft.Authorization);
-        Transformation = draft.Transformation ?? Transformation;
+        RestoreTransformations(draft);
         ContactEmail = draft.ContactEmail ?? ContactEmail;
         MaxInFlight = draft.MaxInFlight ?? MaxInFlight;
         OAuth = draft.OAuth is null ? OAuth : new OAuthForm(Stored.OAuth, draft.OAuth);
@@ -124,7 +127,7 @@ internal sealed class SettingsForm(SubscriptionView view)
     public void Rebase(SubscriptionView current)
     {
         CallbackUrl = Merge(CallbackUrl, Stored.CallbackUrl, current.CallbackUrl);
-        Transformation = Merge(Transformation, Stored.Transformation, current.Transformation);
+        Selection.Rebase(current.Selection);
         ContactEmail = Merge(ContactEmail, Stored.ContactEmail, current.ContactEmail);
         MaxInFlight = Merge(MaxInFlight, $"{Stored.MaxInFlight}", $"{current.MaxInFlight}");
         RebaseCredentials(current);
@@ -140,6 +143,17 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     private static CommandRejected? Invalid(string field, string? problem) =>
         problem is null ? null : new CommandRejected(CommandError.Invalid, field, problem);
+
+    private void RestoreTransformations(SettingsDraft draft)
+    {
+        var transformations = draft.OtherTransformations?.ToDictionary() ?? [];
+        if (draft.Transformation is { } lessons)
+        {
+            transformations[EventType.Lesson] = lessons;
+        }
+
+        Selection.Restore(new SelectionDraft { Transformations = transformations });
+    }
 
     private void RebaseCredentials(SubscriptionView current)
     {

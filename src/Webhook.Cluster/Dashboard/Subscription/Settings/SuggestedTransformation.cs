@@ -14,8 +14,8 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 internal sealed record SuggestedTransformation(string Expression, string Field, string Fallback)
 {
     /// <summary>
-    /// Suggests an expression that fills in the missing field and pipes the result into the existing transformation
-    /// (<paramref name="present"/>). Returns null if no field is missing, or if the existing transformation already supplies it.
+    /// Suggests an expression that fills in the missing field and pipes the result into the existing transformation of the
+    /// difference's type (<paramref name="present"/>). Returns null if no field is missing, or if that already supplies it.
     /// </summary>
     public static SuggestedTransformation? For(EventDifference difference, string? present)
     {
@@ -35,6 +35,12 @@ internal sealed record SuggestedTransformation(string Expression, string Field, 
 
         var filler = FillerFor(difference.Field);
         var fill = Fill("@", "", names, filler);
+        if (!TypeSelection.IsLesson(difference.Type))
+        {
+            // Only lessons always have a learner.
+            fill = $"(user && {fill} || @)";
+        }
+
         return present?.Contains(fill, StringComparison.Ordinal) == true
             ? null
             : new SuggestedTransformation(present is null ? fill : $"{fill} | {present}", difference.Field, filler);

@@ -17,6 +17,7 @@ public enum Remedy
     SendTest,
     ChangeFilter,
     ChangeTransformation,
+    ChangeEventTypes,
     ChangeCertificate,
     ChangeTrustedCa,
     ViewQueue,
@@ -44,7 +45,8 @@ public sealed record DeliveryStatus(
     public ProblemKind? Kind { get; init; }
 
     /// <summary>The recommended action, and any that must follow it.</summary>
-    public IReadOnlyList<Remedy> Remedies => Remedy == Remedy.ChangeTransformation ? [Remedy, Remedy.Replay] : [Remedy];
+    public IReadOnlyList<Remedy> Remedies =>
+        Remedy is Remedy.ChangeTransformation or Remedy.ChangeEventTypes ? [Remedy, Remedy.Replay] : [Remedy];
 
     /// <summary>
     /// Describes a view that has its problems, given its latest <paramref name="attempts"/> (newest first). There is always a
@@ -161,9 +163,7 @@ public sealed record DeliveryStatus(
             ProblemKind.Parked => Diagnose(entry, view, view.ParkedReason) with
             {
                 Next = EventReasons.Next(EventFilter.Parked, view, policy),
-                Remedy = view is { ParkedReason.Outcome: Outcome.TransformationFailed, Transformation: not null }
-                    ? Remedy.ChangeTransformation
-                    : Remedy.Replay,
+                Remedy = RemedyForParked(view),
             },
             ProblemKind.Deferred => Diagnose(entry, view, view.DeferredReason) with
             {
@@ -196,6 +196,25 @@ public sealed record DeliveryStatus(
                     : Remedy.ChangeTrustedCa,
             },
         };
+    }
+
+    private static Remedy RemedyForParked(SubscriptionView view)
+    {
+        var selection = view.Selection;
+        if (view.ParkedReason is not { Outcome: Outcome.TransformationFailed } attempt || !selection.HasTransformation)
+        {
+            return Remedy.Replay;
+        }
+
+        if (!Mentions(ErrorPhrase.NoLongerSelected))
+        {
+            return Remedy.ChangeTransformation;
+        }
+
+        var isSelectedAgain = selection.Types.Any(type => Mentions($" {type} {ErrorPhrase.NoLongerSelected}"));
+        return isSelectedAgain ? Remedy.Replay : Remedy.ChangeEventTypes;
+
+        bool Mentions(string words) => attempt.Error?.Contains(words, StringComparison.Ordinal) == true;
     }
 
     private static DeliveryStatus DescribeFailing(DeliveryStatus entry, SubscriptionView view, string? next) => view switch

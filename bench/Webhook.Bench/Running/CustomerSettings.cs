@@ -32,6 +32,9 @@ internal enum CustomerKind
 
     /// <summary>The same customer, who is sent events of the other type.</summary>
     Typed,
+
+    /// <summary>Like <see cref="Typed"/>, with a filter and a transformation for each of the two types.</summary>
+    TypedExpressions,
 }
 
 /// <summary>The settings of each kind of customer.</summary>
@@ -43,6 +46,13 @@ internal static class CustomerSettings
     private const string Filter = "score_percent >= `80` && contains(['1000', '1001'], lesson.id)";
     private const string Transformation =
         "{id: event_id(), learner: user.name, course: lesson.title, score: score_percent || `0`}";
+
+    private static readonly EventTypeList Types = [SampleEvent.Type, "lesson.completed"];
+
+    /// <summary>These do as much work as the lessons' expressions.</summary>
+    private static readonly TypeExpressions ForCourses = new(
+        "data.score_percent >= `80` && contains(['1000', '1001'], data.course.id)",
+        "{type: type, learner: user.name, course: data.course.title, score: data.score_percent || `0`}");
 
     /// <summary>Returns unencrypted settings. They are the same on each call, so a repeated PUT rotates no secret.</summary>
     public static SubscriptionSettings Create(CustomerKind kind, long number, string url, string tokenUrl)
@@ -68,7 +78,14 @@ internal static class CustomerSettings
                     .With("X-Environment", new Secret("production")),
             },
             CustomerKind.Expressions => typical with { Filter = Filter, Transformation = Transformation },
-            CustomerKind.Listed or CustomerKind.Typed => typical with { EventTypes = [SampleEvent.Type, "lesson.completed"] },
+            CustomerKind.Listed or CustomerKind.Typed => typical with { EventTypes = Types },
+            CustomerKind.TypedExpressions => typical with
+            {
+                EventTypes = Types,
+                Filter = Filter,
+                Transformation = Transformation,
+                Expressions = new Dictionary<string, TypeExpressions> { [SampleEvent.Type] = ForCourses },
+            },
             _ => typical,
         };
     }
@@ -86,6 +103,8 @@ internal static class CustomerSettings
         event_types = settings.EventTypes,
         filter = settings.Filter,
         transformation = settings.Transformation,
+        expressions = settings.Expressions?.ToDictionary(
+            entry => entry.Key, entry => new { filter = entry.Value.Filter, transformation = entry.Value.Transformation }),
         oauth = settings.OAuth is { } client
             ? new { token_url = client.TokenUrl, client_id = client.ClientId, client_secret = client.ClientSecret.Value }
             : null,

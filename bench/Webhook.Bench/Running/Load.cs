@@ -30,7 +30,7 @@ internal static class Load
     /// <exception cref="InvalidOperationException">An event was not accepted.</exception>
     public static async Task<SendAnswer> SendAsync(BenchCluster cluster, SendOrder order, CancellationToken cancellation)
     {
-        order = order with { IsTyped = cluster.Customer == CustomerKind.Typed };
+        order = order with { IsTyped = cluster.Customer is CustomerKind.Typed or CustomerKind.TypedExpressions };
         var sent = await cluster.Sender.AskAsync<SendOrder, SendAnswer>(order, cancellation);
         return sent.Accepted + sent.NoSubscription == order.Count ? sent
             : throw new InvalidOperationException($"{sent.Other} of {order.Count} events were not accepted.");

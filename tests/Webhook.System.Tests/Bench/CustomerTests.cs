@@ -39,6 +39,7 @@ public sealed class CustomerTests
         Assert.Equal(["secret_set", "oauth"], await ChangeAsync(CustomerKind.OAuth));
         Assert.Equal(
             ["authorization_set", "secret_set", "filter", "transformation"], await ChangeAsync(CustomerKind.Expressions));
+        Assert.Contains("expressions", await ChangeAsync(CustomerKind.TypedExpressions));
         Assert.Empty(await ChangeAsync(CustomerKind.NoSecrets));
 
         async Task<bool> HasExcerptAsync()
@@ -58,7 +59,10 @@ public sealed class CustomerTests
         {
             var view = await cluster.Nodes[0].ReadSubscriptionAsync(id);
             List<string> names =
-                ["authorization_set", "secret_set", "previous_secret_until", "headers_set", "oauth", "filter", "transformation"];
+            [
+                "authorization_set", "secret_set", "previous_secret_until", "headers_set", "oauth", "filter", "transformation",
+                "expressions",
+            ];
             return names.FindAll(
                 name => view.TryGetProperty(name, out var value) && value.GetRawText() is not ("null" or "false" or "[]"));
         }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using k8s.Models;
@@ -27,8 +28,7 @@ public sealed class EventTypesPageTests : IDisposable
     {
         await SaveExampleAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = new LocalNode(new NodeSetup { Settings = [$"--Webhook:EventTypesPath={Catalog}"] });
-        await node.StartAsync();
+        await using var node = await StartNodeAsync();
         await node.CreateSubscriptionAsync("customer-1", endpoint.Url);
         var connection = (await new SharedPostgres().NewDatabaseAsync()).ConnectionString;
         var database = new ServiceDatabase(() => new NpgsqlConnection(connection));
@@ -57,6 +57,52 @@ public sealed class EventTypesPageTests : IDisposable
         var listed = JsonNode.Parse(await node.Api.GetStringAsync("/v1/event-types"))!["event_types"]![1]!;
         Assert.NotNull(listed["description"]);
         Assert.All(endpoint.All, post => Assert.True(JsonNode.DeepEquals(listed["example"], JsonNode.Parse(post.Body))));
+    }
+
+    [Fact]
+    public async Task The_examples_for_several_types_can_be_saved_without_a_warning_and_send_only_one_departments_courses()
+    {
+        await SaveExampleAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await StartNodeAsync();
+        await node.CreateSubscriptionAsync("customer-1", endpoint.Url);
+        _shell.Variables["WEBHOOK_URL"] = $"{node.Setup.Url}";
+        var code = GuideText.Section("Several event types").Code.Select(block => block.Trim()).ToList();
+        var request = GuideText.CodeIn(Repository.Read("docs", "api.md"), "json")
+            .Single(block => block.Contains("\"expressions\"", StringComparison.Ordinal));
+
+        await _shell.RunAsync(OperatorShell.Block("filters.md", "webhook subscription set customer-1 --event-types"));
+        Assert.Contains("Sales", await SendCoursesAsync(1), StringComparison.Ordinal);
+        await SaveAsync(JsonNode.Parse(request)!);
+        Assert.Contains("Sales", await SendCoursesAsync(2), StringComparison.Ordinal);
+        var entry = new JsonObject { ["filter"] = code[0], ["transformation"] = code[1] };
+        await SaveAsync(new JsonObject { ["expressions"] = new JsonObject { ["course.completed"] = entry } });
+        Assert.Equal(code[2], await SendCoursesAsync(3));
+
+        async Task SaveAsync(JsonNode settings)
+        {
+            using var response = await node.Api.PutAsJsonAsync("/v1/subscriptions/customer-1", settings);
+            Assert.Null(JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!["warning"]);
+        }
+
+        // Returns the only body that arrives.
+        async Task<string> SendCoursesAsync(int round)
+        {
+            foreach (var department in (string[])["HR", "Sales"])
+            {
+                var course = JsonNode.Parse(Assert.Single(Guide.CodeIn("json")))!;
+                course["user"]!["custom_fields"] = new JsonObject { ["Department"] = department };
+                using var message = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/customer-1/events")
+                {
+                    Headers = { { "Idempotency-Key", $"{department}-{round}" } },
+                    Content = JsonContent.Create(course),
+                };
+                (await node.Api.SendAsync(message)).EnsureSuccessStatusCode().Dispose();
+            }
+
+            await Eventually.TrueAsync(() => endpoint.All.Any(post => post.WebhookId == $"Sales-{round}"), "the course arrives");
+            return Encoding.UTF8.GetString(Assert.Single(endpoint.All.Skip(round - 1)).Body);
+        }
     }
 
     [Fact]
@@ -111,6 +157,15 @@ public sealed class EventTypesPageTests : IDisposable
     }
 
     private static string Block(string start) => OperatorShell.Block("event-types.md", start);
+
+    /// <summary>Starts a node with the catalog setting of the page's <c>dotnet run</c> command.</summary>
+    private async Task<LocalNode> StartNodeAsync()
+    {
+        var option = Regex.Match(Block("dotnet run"), @"--Webhook:EventTypesPath=\S+").Value;
+        var node = new LocalNode(new NodeSetup { Settings = [await _shell.RunAsync($"printf %s {option}")] });
+        await node.StartAsync();
+        return node;
+    }
 
     private async Task SaveExampleAsync()
     {

@@ -56,6 +56,13 @@ internal sealed class MixedCluster : IAsyncDisposable
         await Eventually.TrueAsync(() => Current.HasMembersAsync(1), () => $"the older node has left:\n{Output}", Timeout);
     }
 
+    /// <summary>Lets <see cref="Previous"/> join again, after a finished upgrade. The shards stay on the newer node.</summary>
+    public async Task StartRollbackAsync()
+    {
+        await Previous.StartAsync();
+        await Eventually.TrueAsync(() => Current.HasMembersAsync(2), () => $"the older node is a member:\n{Output}", Timeout);
+    }
+
     /// <summary>Replaces <see cref="Current"/> with <see cref="Previous"/>, after a finished upgrade.</summary>
     public async Task RollBackAsync()
     {

@@ -93,8 +93,8 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
             await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}?discard=false", move);
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/resume");
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/replay", """{"all":true}""");
-            await Eventually.TrueAsync(() => ListPosts().Count >= expected.Count, $"the events of {id} arrive");
-            var events = ListPosts();
+            await Eventually.TrueAsync(() => endpoint.All.Count - before >= expected.Count, $"the events of {id} arrive");
+            var events = endpoint.All.Skip(before).ToList();
             Assert.Equal(Line(id, "sent", expected.Order()), Line(id, "sent", events.Select(e => e.WebhookId).Order()));
             if (listed.TryGetProperty("statement", out var statement))
             {
@@ -132,8 +132,6 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
             var headers = view.TryGetProperty("headers_set", out var names) ? Texts(names) : [];
             Assert.All(endpoint.All.Skip(before), post => Assert.All(headers, name => Assert.Equal(about.GetProperty(name).GetString(), post.Headers[name])));
             Assert.All(endpoint.All.Skip(before), post => AssertHeaders(post, authorization, [.. secrets.OfType<string>().Select(s => new Secret(s))]));
-
-            List<Received> ListPosts() => [.. endpoint.All.Skip(before).Where(post => !HasUnselectedType(id, post.WebhookId))];
         }
 
         await node.CreateAsync(Operators, endpoint.Url);
@@ -272,25 +270,57 @@ internal sealed class ReleasedDatabasePromises(ReleasedState released, JsonEleme
     }
 
     /// <summary>Version 0.22.0 stored one filter and one transformation for all of a subscription's types.</summary>
-    public async Task Shared_filter_and_transformation_still_apply_to_each_selected_type()
+    public async Task Shared_filter_and_transformation_give_the_same_bytes_before_and_after_a_change_of_types()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await node.CreateAsync("branching", endpoint.Url);
         var lesson = Encoding.UTF8.GetString(released.EventOf("branching", "y-1").Payload.Span);
-        await SendAsync("low-score", lesson.Replace("87.50", "79", StringComparison.Ordinal));
-        await SendAsync("left-out", Assigned("0"));
-        await SendAsync("assigned", Assigned("7"));
+        await AssertResultsAsync("before");
 
-        await Eventually.TrueAsync(() => endpoint.All.Any(post => post.WebhookId == "assigned"), "the last event arrives");
-        Assert.Equal(
-            """{"type":"course.assigned","learner":"7","timestamp":"2026-03-02T08:00:00Z"}""",
-            Encoding.UTF8.GetString(Assert.Single(endpoint.All).Body));
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/branching", """
+            {"event_types": ["lesson.completed", "course.assigned", "user.updated"],
+             "expressions": {"user.updated": {"filter": null, "transformation": "{user: user.id}"}}}
+            """);
+
+        await AssertResultsAsync("after");
+
+        async Task AssertResultsAsync(string round)
+        {
+            var before = endpoint.All.Count;
+            await SendAsync($"{round}-low-score", lesson.Replace("87.50", "79", StringComparison.Ordinal));
+            await SendAsync($"{round}-left-out", Assigned("0"));
+            await SendAsync($"{round}-lesson", lesson);
+            await SendAsync($"{round}-assigned", Assigned("7"));
+
+            await Eventually.TrueAsync(() => endpoint.All.Any(post => post.WebhookId == $"{round}-assigned"), "the last event");
+            Assert.Equal(
+                [
+                    """{"type":"lesson.completed","learner":"215","score":87.50}""",
+                    """{"type":"course.assigned","learner":"7","timestamp":"2026-03-02T08:00:00Z"}""",
+                ],
+                endpoint.All.Skip(before).Select(post => Encoding.UTF8.GetString(post.Body)));
+        }
 
         Task SendAsync(string eventId, string payload) =>
             node.OkAsync(HttpMethod.Post, "/v1/subscriptions/branching/events", payload, eventId);
 
         static string Assigned(string learner) =>
             $$"""{"type":"course.assigned","timestamp":"2026-03-02T08:00:00Z","user":{"id":"{{learner}}","name":"Ann"} }""";
+    }
+
+    public async Task Queued_event_of_an_unselected_type_is_parked_and_a_range_replay_skips_it()
+    {
+        const string path = "/v1/subscriptions/unselected";
+        await node.AwaitAsync("unselected", view => view.GetProperty("undelivered").GetInt32() == 0, "the queue is empty");
+        Assert.Equal(["y-2"], await ListAsync(node, "unselected", "parked"));
+        Assert.Contains("no longer selected", $"{await node.GetAsync($"{path}/events/y-2")}", StringComparison.Ordinal);
+
+        await node.OkAsync(HttpMethod.Post, $"{path}/pause");
+        await node.OkAsync(HttpMethod.Post, $"{path}/replay", """{"since":"2026-01-01T00:00:00Z"}""");
+
+        // Version 0.22.0 created the table without the column for this count.
+        var replay = (await node.GetAsync($"{path}/replays")).GetProperty("replays")[0];
+        Assert.Equal("1 1", Fields(replay, "queued", "unselected"));
     }
 
     /// <summary>A course that was still queued when its subscription went back to lessons with a transformation.</summary>

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Data.Common;
+using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Clustering;
 using Webhook.Delivery;
@@ -52,6 +54,24 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     [MemberData(nameof(Copies))]
     public Task Copy_of_a_released_database_opens_intact(string version, string database) => AssertIntactAsync(version, database);
 
+    [Fact]
+    public async Task Migration_adds_the_column_that_a_node_with_a_restricted_role_could_not_add()
+    {
+        var target = await postgres.NewDatabaseAsync();
+        await RestoreAsync(new ReleasedState("0.22.0"), target);
+        var database = Database.Open(target.Provider, target.ConnectionString);
+        await Assert.ThrowsAnyAsync<DbException>(CountAsync);
+
+        var (code, output, error) = await CommandRunner.RunAsync(
+            ["database", "migrate", .. new NodeSetup { Database = target }.Arguments(_folder.Path)]);
+
+        Assert.True(code == 0, output + error);
+        Assert.NotEqual(0, await CountAsync());
+
+        Task<long> CountAsync() => database.ReadAsync(connection =>
+            connection.ExecuteAsync<long>("SELECT count(*) FROM webhook_replays WHERE unselected IS NULL"));
+    }
+
     private async Task AssertIntactAsync(string version, string database)
     {
         var released = new ReleasedState(version);
@@ -81,7 +101,9 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         await CheckAsync(promises.Events_arrive_as_they_were_accepted_with_their_header_values_and_signatures);
         await CheckAsync(promises.Sequence_number_of_a_dropped_event_is_not_reused, since: "0.6.0");
         await CheckAsync(promises.Filtered_event_can_be_replayed, since: "0.8.0");
-        await CheckAsync(promises.Shared_filter_and_transformation_still_apply_to_each_selected_type, since: "0.22.0");
+        await CheckAsync(
+            promises.Shared_filter_and_transformation_give_the_same_bytes_before_and_after_a_change_of_types, since: "0.22.0");
+        await CheckAsync(promises.Queued_event_of_an_unselected_type_is_parked_and_a_range_replay_skips_it, since: "0.22.0");
 
         Assert.True(failures.Count == 0, string.Join("\n\n", failures));
 

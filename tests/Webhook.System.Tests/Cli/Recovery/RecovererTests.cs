@@ -119,6 +119,20 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     [Fact]
+    public async Task A_CSV_export_cannot_remove_a_list_so_only_that_customer_is_paused_for_it()
+    {
+        await using var node = await RestoreAsync();
+
+        var (report, output) = await RecoverAsync(node, incident.CsvExport, incident.AuditLog, "ann@example.com");
+
+        Assert.True(report.HasSucceeded, output);
+        Assert.Contains("lessons-again", report.Paused);
+        Assert.Contains(report.Reasons["lessons-again"], reason => reason.DoubtsFilter);
+        Assert.DoesNotContain("moved", report.Paused);
+        Assert.Equal(NewUrl, (await node.GetAsync("/v1/subscriptions/moved")).GetProperty("callback_url").GetString());
+    }
+
+    [Fact]
     public async Task A_mistyped_learner_is_not_counted_and_the_subscription_that_holds_their_event_is_paused()
     {
         await using var node = await RestoreAsync();
@@ -271,6 +285,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
 
         internal byte[] ExportWithoutSecrets { get; private set; } = [];
 
+        internal byte[] CsvExport { get; private set; } = [];
+
         internal List<AuditChange> AuditLog { get; private set; } = [];
 
         public async Task InitializeAsync()
@@ -302,6 +318,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/unchanged/link");
             await ReadAuditLogAsync(latest: "unchanged");
             await AgeAuditLogAsync(TimeSpan.FromMinutes(1));
+            CsvExport = await ExportAsync(withSecrets: false, isJson: false);
             (ExportWithoutSecrets, Export) = (await ExportAsync(withSecrets: false), await ExportAsync(withSecrets: true));
             await PutAsync("changed-late", new { callback_url = NewUrl });
             await PutAsync("came-and-went", new { callback_url = NewUrl });
@@ -332,7 +349,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         private async Task ChangeAsync()
         {
             await PutAsync("moved", new { callback_url = NewUrl });
-            await PutAsync("moved", new { event_types = "course.completed" });
+            await PutAsync("moved", new { event_types = "course.completed", without_lessons = true });
             await PutAsync("lessons-again", new { event_types = "", filter = "score_percent >= lesson.retake_score" });
             await PutAsync("rotated", new { authorization = "Bearer new" });
             await PutAsync("signed-up", new { callback_url = NewUrl, authorization = "Bearer new" });
@@ -371,12 +388,12 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         private Task<JsonElement> PutAsync(string id, object settings) =>
             _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
 
-        private async Task<byte[]> ExportAsync(bool withSecrets)
+        private async Task<byte[]> ExportAsync(bool withSecrets, bool isJson = true)
         {
             using var api = new ApiConnection(_node.Http.BaseAddress!, key: null);
             using var throttle = new RequestThrottle(TextWriter.Null, TimeProvider.System);
             using var file = new MemoryStream();
-            await ExportCommand.WriteAsync(api, throttle, file, isJson: true, withSecrets);
+            await ExportCommand.WriteAsync(api, throttle, file, isJson, withSecrets);
             return file.ToArray();
         }
 

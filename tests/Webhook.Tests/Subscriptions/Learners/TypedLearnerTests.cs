@@ -22,8 +22,10 @@ public sealed class TypedLearnerTests(SharedNode shared) : IClassFixture<SharedN
         var id = $"typed-learner-{key}";
         var path = $"/v1/subscriptions/{id}";
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await _node.OkAsync(HttpMethod.Put, path, JsonSerializer.Serialize(
-            new { callback_url = endpoint.Url, event_types = Course, filter = "data.state != 'filtered'" }));
+        await _node.OkAsync(HttpMethod.Put, path, $$"""
+            {"callback_url": "{{endpoint.Url}}", "event_types": ["{{Course}}"],
+             "expressions": {"{{Course}}": {"filter": "data.state != 'filtered'", "transformation": null} } }
+            """);
         await DeliverAsync("summarized");
         var client = _node.Services.GetRequiredService<SubscriptionClient>();
         Assert.False((await client.AskAsync(new DeleteExpired(id, DateTimeOffset.UtcNow.AddDays(1)), default)).IsRejected);

@@ -56,6 +56,9 @@ public static class GeneratedClientUse
         Assert.Equal("delivered", Assert.Single((await client.FindLearnerAsync(new LearnerSearchBody { Id = "1" })).Events).State);
         Assert.Equal("delivered", Assert.Single((await client.EraseLearnerAsync(new ErasureBody { Id = "1", Dry_run = true })).Events).State);
 
+        await client.PutSubscriptionAsync(Id, null, null, new PutBody { Customer = "acme" });
+        Assert.Equal(Phase.Paused, (await client.BeginCustomerPauseAsync(Id)).Phase);
+        Assert.Equal(Phase.Idle, (await client.EndCustomerPauseAsync(Id)).Phase);
         Assert.Equal(Phase.Paused, (await client.PauseSubscriptionAsync(Id)).Phase);
         Assert.Equal(1, (await client.ReplayEventsAsync(Id, new ReplayBody { Events = ["event-1"] })).Queued);
         Assert.Empty((await client.ListReplaysAsync(Id)).Replays);
@@ -73,7 +76,8 @@ public static class GeneratedClientUse
         Assert.Equal(0, (await client.ResolveAllRejectionsAsync(new ResolveAllBody { All = true, Until = "2015-04-28T14:36:22Z" })).Resolved);
         // The list is eventually consistent.
         await UntilAsync(
-            async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false, problem: null, host: null))
+            async () => (await client.ListSubscriptionsAsync(
+                    Phase.Paused, null, 10, rejected: false, problem: null, host: null, customer: "acme", type: null))
                 .Subscriptions.Any(s => s.Id == Id),
             timeout);
         Assert.Equal(Phase.Idle, (await client.ResumeSubscriptionAsync(Id)).Phase);

@@ -96,7 +96,7 @@ internal static class CommandLine
             ClusterCommands.Create(),
             ClusterCommands.CreateSharding(),
             SubscriptionCommands.Create(),
-            EventCommands.Create(),
+            EventCommands.Create(host),
             LearnerCommands.Create(),
             AuditCommands.Create(),
             OutboxCommands.Create(host),

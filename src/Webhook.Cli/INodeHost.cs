@@ -1,4 +1,5 @@
 using Webhook.Cli.Recovery;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 
 namespace Webhook.Cli;
@@ -24,6 +25,12 @@ internal interface INodeHost
 
     /// <summary>Returns the URL at which this machine reaches its own node; null if the local settings have none.</summary>
     Uri? ReadListenUrl();
+
+    /// <summary>Reads a catalog as a node would: the examples by type, without lessons, and the files that it skips.</summary>
+    (IReadOnlyDictionary<string, byte[]> Examples, IReadOnlyList<string> Problems) ReadCatalog(string folder);
+
+    /// <summary>Finds out what a filter or transformation does differently on a new example of its type.</summary>
+    IReadOnlyList<ExampleFinding> CompareExamples(string expression, bool isFilter, byte[] current, byte[] proposed);
 
     /// <summary>Runs a relay until the process is told to stop.</summary>
     Task RunRelayAsync(RelaySettings settings);

@@ -65,6 +65,7 @@ internal static class HelpExamples
         "webhook event drop acme --all",
         "webhook event statement acme --since 2026-11-01 --until 2026-12-01",
         "webhook event types",
+        "webhook event types check new-event-types",
         "webhook learner find ann@example.com --since 7d",
         "webhook learner find ann@example.com --subscription acme",
         "webhook learner erase --email ann@example.com --dry-run",
@@ -112,6 +113,6 @@ internal static class HelpExamples
         var examples = All.Where(example => $"{example} ".StartsWith(path, StringComparison.Ordinal));
         return command.Subcommands.Count == 0
             ? [.. examples]
-            : [.. examples.DistinctBy(example => example[path.Length..].Split(' ')[0]).Take(MaxPerGroup)];
+            : [.. examples.DistinctBy(example => $"{example} "[path.Length..].Split(' ')[0]).Take(MaxPerGroup)];
     }
 }

@@ -96,9 +96,8 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
     /// <summary>Commands that do something, each with those above it.</summary>
     private static IEnumerable<(string Path, IReadOnlyList<Command> Commands)> Leaves(
         IReadOnlyList<Command> commands, string path) =>
-        commands[^1].Subcommands.Count == 0
-            ? [(path.Trim(), commands)]
-            : commands[^1].Subcommands.SelectMany(sub => Leaves([.. commands, sub], $"{path} {sub.Name}"));
+        commands[^1].Subcommands.SelectMany(sub => Leaves([.. commands, sub], $"{path} {sub.Name}"))
+            .Concat(commands is [_, .., { Action: not null }] ? [(path.Trim(), commands)] : []);
 
     /// <summary>Name and type as the exporter writes them.</summary>
     private static string PrometheusLineOf(Instrument instrument)

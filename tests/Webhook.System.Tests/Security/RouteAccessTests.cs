@@ -94,7 +94,7 @@ public sealed class RouteAccessTests : IAsyncLifetime
     private static readonly string[] Public =
     [
         "GET /healthz/live", "GET /healthz/ready", "GET /openapi/v1.json", "GET /logo",
-        "GET /docs", "GET /docs/lesson.json", "GET /docs/lesson.schema.json",
+        "GET /docs", "GET /docs/lesson.json", "GET /docs/lesson.schema.json", "GET /docs/event-types/{type}.json",
         "GET /sign-in", "POST /sign-in", "GET /sign-in/account", "POST /sign-out",
         "GET /link", "POST /link", "POST /link/confirm", "POST /link/continue", "POST /link/decline",
         "GET /link/invite", "POST /link/invite/accept", "POST /link/invite/open", "POST /link/invite/test",

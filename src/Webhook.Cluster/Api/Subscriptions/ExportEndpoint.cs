@@ -1,6 +1,8 @@
+using System.ComponentModel;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Domain;
 using Webhook.Messages;
 
 namespace Webhook.Cluster.Api.Subscriptions;
@@ -25,8 +27,20 @@ internal static class ExportEndpoint
     }
 
     private static async Task<IResult> ExportAsync(
-        SubscriptionExporter exporter, CancellationToken cancellation, string? after = null) =>
-        CheckCursor(after) ?? Results.Ok(await exporter.PageAsync(after ?? "", withSecrets: false, cancellation));
+        SubscriptionExporter exporter, CancellationToken cancellation, string? after = null,
+        [Description(
+            "Only subscriptions that have selected one of these event types, separated by commas. Continue until `next` is null, "
+            + "even after an empty page.")]
+        string? types = null)
+    {
+        if (EventTypeList.Check(types) is { } invalid)
+        {
+            return Problem.Invalid("types", invalid.Detail);
+        }
+
+        return CheckCursor(after)
+            ?? Results.Ok(await exporter.PageAsync(after ?? "", withSecrets: false, cancellation, EventTypeList.Parse(types)));
+    }
 
     private static async Task<IResult> ExportWithSecretsAsync(
         Caller caller, SubscriptionOperations operations, CancellationToken cancellation, string? after = null) =>

@@ -7,6 +7,7 @@ internal static class SubscriptionListSetup
         .AddSingleton<SubscriptionListTable>()
         .AddSingleton<SubscriptionListSearch>()
         .AddSingleton<SubscriptionListCounter>()
+        .AddSingleton<ListedTypes>()
         .AddSingleton<SharedTotals>()
         .AddSingleton(s => new SubscriptionListWriter(
             s.GetRequiredService<SubscriptionListTable>().UpsertAsync, s.GetRequiredService<TimeProvider>(),

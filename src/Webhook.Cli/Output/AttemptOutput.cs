@@ -10,18 +10,19 @@ internal static class AttemptOutput
     public static void PrintLast(JsonElement list)
     {
         const int shown = 5;
-        PrintTable(list, shown);
+        PrintTable(list, shown, showsType: true);
         if (list.GetProperty("attempts").GetArrayLength() > shown)
         {
             ConsoleOutput.Note("For earlier attempts, run `webhook subscription attempts`.");
         }
     }
 
-    public static void PrintTable(JsonElement list, int limit = int.MaxValue)
+    public static void PrintTable(JsonElement list, int limit = int.MaxValue, bool showsType = false)
     {
         Console.WriteLine();
-        var attempts = list.GetProperty("attempts").EnumerateArray().Take(limit);
-        JsonTable.Print(attempts, ["started_at", "event_id", "outcome", "status", "duration_ms", "error", "excerpt"]);
+        var attempts = list.GetProperty("attempts").EnumerateArray().Take(limit).ToList();
+        string[] columns = ["started_at", "event_id", "outcome", "status", "duration_ms", "error", "excerpt"];
+        JsonTable.Print(attempts, showsType ? JsonTable.WithType(columns, attempts) : columns);
     }
 
     /// <summary>Prints an attempt as a single log-style line.</summary>
@@ -34,6 +35,7 @@ internal static class AttemptOutput
             Text(attempt.GetProperty("outcome")),
             Text(attempt.GetProperty("status")),
             $"{attempt.GetProperty("duration_ms").GetDouble().ToString("0", CultureInfo.InvariantCulture)} ms",
+            Cell(attempt, "type"),
             Text(attempt.GetProperty("error")),
             Text(attempt.GetProperty("excerpt")),
         ];

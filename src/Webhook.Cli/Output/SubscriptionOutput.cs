@@ -41,7 +41,7 @@ internal static class SubscriptionOutput
             except:
             [
                 "status", "problems", "filter_results", "retry", "oauth", "client_certificate", "trusted_ca", "deferred_reason",
-                "parked_reason", "rejected", "outages", "expressions",
+                "parked_reason", "undelivered_types", "rejected", "outages", "expressions",
             ]);
         if (subscription.TryGetProperty("expressions", out var entries))
         {

@@ -26,41 +26,49 @@ public static class EventComparison
     private const double Possible = 0.25;
 
     /// <summary>
-    /// Like <see cref="Find"/>, but compares each type only with itself, because types differ in their fields anyway. If no
-    /// delivered event has the type, the type is the difference.
+    /// Like <see cref="Find"/>, but compares each type only with itself, because types differ in their fields anyway. Only
+    /// deliveries since the first refusal count, because an endpoint can stop accepting a type. If none of them has the type, the
+    /// type is the difference.
     /// </summary>
-    public static IReadOnlyList<EventDifference> FindByType(
-        IReadOnlyCollection<JsonElement> refused, IReadOnlyCollection<JsonElement> accepted, string called = "refused",
+    /// <returns>The differences, and the number of delivered events that were compared.</returns>
+    public static (IReadOnlyList<EventDifference> Differences, int Accepted) FindByType(
+        IReadOnlyCollection<ComparedEvent> refused, IReadOnlyCollection<ComparedEvent> accepted, string called = "refused",
         IReadOnlyCollection<JsonElement>? outage = null)
     {
         ArgumentNullException.ThrowIfNull(refused);
         ArgumentNullException.ThrowIfNull(accepted);
-        if (refused.Concat(accepted).All(payload => TypeOf(payload) == EventType.Lesson))
+        if (refused.Concat(accepted).All(e => TypeOf(e.Payload) == EventType.Lesson))
         {
-            return Find(refused, accepted, called, outage);
+            return (Find(PayloadsOf(refused), PayloadsOf(accepted), called, outage), accepted.Count);
         }
 
-        var delivered = accepted.ToLookup(TypeOf);
-        // If a type that used to be delivered is failing too, the endpoint may be refusing everything.
-        var mayBeOutage = outage?.Select(TypeOf).Any(delivered.Contains) == true;
+        var delivered = accepted.ToLookup(e => TypeOf(e.Payload));
         var found = new List<EventDifference>();
-        foreach (var same in refused.GroupBy(TypeOf))
+        foreach (var same in refused.GroupBy(e => TypeOf(e.Payload)))
         {
-            var (type, events) = (same.Key, same.Count());
-            if (delivered.Contains(type))
+            var type = same.Key;
+            // A few events may have been refused earlier, for another reason.
+            var latest = same.Where(e => DeliveredSince([e], delivered[type]).Count == 0).ToList();
+            if (latest.Count * 2 <= same.Count())
             {
-                found.AddRange(Find([.. same], [.. delivered[type]], $"{called} {type}", outage)
+                found.AddRange(Find(PayloadsOf(same), DeliveredSince(same, delivered[type]), $"{called} {type}", outage)
                     .Select(difference => difference with { Type = type }));
+                continue;
             }
-            else if (!mayBeOutage && events >= Math.Min(refused.Count, 2)
-                && Chance(events, refused.Count, accepted.Count) <= Possible && accepted.Count > 0)
+
+            var others = DeliveredSince(latest, accepted);
+            // If a type that used to be delivered is failing too, the endpoint may be refusing everything.
+            var mayBeOutage = outage?.Select(TypeOf).Intersect(others.Select(TypeOf)).Any() == true;
+            if (!mayBeOutage && others.Count > 0 && latest.Count >= Math.Min(refused.Count, 2)
+                && Chance(latest.Count, refused.Count, others.Count) <= Possible)
             {
-                var subject = DescribeCount(events, refused.Count, called);
-                found.Add(new EventDifference(DifferenceKind.Value, EventType.Field, events, $"{subject} “{type}” in "));
+                var subject = DescribeCount(latest.Count, refused.Count, called);
+                found.Add(new EventDifference(DifferenceKind.Value, EventType.Field, latest.Count, $"{subject} “{type}” in "));
             }
         }
 
-        return [.. found.OrderByDescending(difference => difference.Events).Take(MaxDifferences)];
+        var strongest = found.OrderByDescending(difference => difference.Events).Take(MaxDifferences);
+        return ([.. strongest], DeliveredSince(refused, accepted).Count);
     }
 
     /// <summary>Returns the differences that are unlikely to be chance, strongest first.</summary>
@@ -95,6 +103,15 @@ public static class EventComparison
         return Strongest(fields, field => field.Traits, called) is { Count: > 0 } found
             ? found
             : Strongest(fields, field => field.SharedValues, called);
+    }
+
+    private static List<JsonElement> PayloadsOf(IEnumerable<ComparedEvent> events) => [.. events.Select(e => e.Payload)];
+
+    /// <summary>The payloads that were delivered after the first of the refusals.</summary>
+    private static List<JsonElement> DeliveredSince(IEnumerable<ComparedEvent> refused, IEnumerable<ComparedEvent> accepted)
+    {
+        var deliveries = refused.Select(e => e.LaterDeliveries).DefaultIfEmpty().Max();
+        return PayloadsOf(accepted.Where(e => e.LaterDeliveries < deliveries));
     }
 
     private static string TypeOf(JsonElement payload) =>
@@ -326,6 +343,11 @@ public static class EventComparison
                     | (character.IsBmp ? 0 : FourBytes);
     }
 }
+
+/// <summary>A refused or delivered event.</summary>
+/// <param name="Payload">The event's JSON.</param>
+/// <param name="LaterDeliveries">The number of deliveries since the event's first refusal, or since its delivery.</param>
+public readonly record struct ComparedEvent(JsonElement Payload, long LaterDeliveries);
 
 /// <summary>A trait that refused events share and no delivered event has.</summary>
 /// <param name="Kind">The kind of difference.</param>

@@ -17,6 +17,9 @@ internal sealed record TestedTypes(IReadOnlyList<TestedType> Sent, IReadOnlyList
     public static readonly CommandRejected NoExample =
         new(CommandError.Conflict, EventType.Field, $"{Untried} No test was sent. Real events are not affected.");
 
+    public static bool IsNoExample(CommandRejected rejected) =>
+        rejected is { Reason: CommandError.Conflict, Field: EventType.Field };
+
     /// <summary>On made-up data, a working transformation would fail, or send null in place of its values.</summary>
     public static bool CanTest(DeliveryPolicy policy, TypeSelection selection, string type) =>
         selection.For(type).Transformation is null || EventTypeRules.HasExample(policy, type);

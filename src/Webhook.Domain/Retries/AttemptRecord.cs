@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text.Json.Serialization;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
@@ -35,6 +36,12 @@ public sealed record AttemptRecord(
     /// <summary>The event's sequence number; 0 for attempts made by version 0.4.0 or older.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Number { get; init; }
+
+    /// <summary>
+    /// The event's type. Omitted for a lesson if no other type was selected, and for attempts made by version 0.22.0 or older.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Type { get; init; }
 
     [JsonIgnore]
     public DateTimeOffset EndedAt => StartedAt.AddMilliseconds(DurationMs);
@@ -76,7 +83,7 @@ public sealed record AttemptRecord(
     /// <summary>
     /// Creates the record of an attempt. <paramref name="outcome"/> is the final outcome, which can differ from the result's.
     /// </summary>
-    public static AttemptRecord From(Attempt attempt, PostResult result, Outcome outcome) => new(
+    public static AttemptRecord From(string subscriptionId, Attempt attempt, PostResult result, Outcome outcome) => new(
         attempt.EventId,
         attempt.Event.PayloadRecord,
         result.StartedAt,
@@ -89,6 +96,8 @@ public sealed record AttemptRecord(
     {
         ErrorKind = result.ErrorKind,
         Number = attempt.Event.Number,
+        Type = EventType.FromCanonical(subscriptionId, attempt.Event.Payload.Span)
+            ?? (attempt.Settings.Selection.SelectsOthers ? EventType.Lesson : null),
     };
 }
 

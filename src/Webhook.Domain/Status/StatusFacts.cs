@@ -24,6 +24,9 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
 
     public RejectionSummary? Rejected { get; init; }
 
+    /// <summary>Null if there are no types to name, and in the list.</summary>
+    public UndeliveredTypes? Types { get; init; }
+
     public FilterFacts Filter { get; init; }
 
     public CertificateExpiries Certificates { get; init; }
@@ -40,6 +43,7 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
         Deferred = view.Deferred,
         IsFull = view.Full,
         Rejected = view.Rejected,
+        Types = view.UndeliveredTypes,
         Filter = FilterFacts.From(view.FilterResults, view.Selection),
         Certificates = CertificateExpiries.From(view.ClientCertificate, view.TrustedCa),
         IsIncomplete = view.RejectionsUnchecked,

@@ -42,8 +42,8 @@ public static class StatusRules
             Outage(facts, now),
             FullQueue(facts),
             Rejections(facts.Rejected),
-            ParkedEvents(facts.Parked),
-            DeferredEvents(facts.Deferred),
+            ParkedEvents(facts),
+            DeferredEvents(facts),
             Backlog(facts, policy, now),
             FilterPassesNothing(facts.Filter),
             FilterFails(facts.Filter),
@@ -151,14 +151,15 @@ public static class StatusRules
 
     private static SubscriptionProblem? Outage(StatusFacts facts, DateTimeOffset now) => facts switch
     {
-        { Phase: Phase.Suspended } => new(ProblemKind.Suspended, "Delivery is suspended.")
+        { Phase: Phase.Suspended } => new(
+            ProblemKind.Suspended, DescribeOutage(facts, "Delivery is suspended", "after failures of"))
         {
             Count = facts.Queued,
             Since = facts.FailingSince,
             IsSevere = true,
         },
         _ when IsInterrupted(facts) =>
-            new(ProblemKind.Failing, "Delivery is failing.")
+            new(ProblemKind.Failing, DescribeOutage(facts, "Delivery is failing", "for"))
             {
                 Count = facts.Queued,
                 Since = facts.FailingSince,
@@ -166,6 +167,9 @@ public static class StatusRules
             },
         _ => null,
     };
+
+    private static string DescribeOutage(StatusFacts facts, string state, string link) =>
+        facts.Types?.Failing is { } types ? $"{state} {link} events{UndeliveredTypes.Qualify(types)}." : $"{state}.";
 
     /// <summary>While the queue is draining, as in a backfill, senders retry and nothing is lost.</summary>
     private static SubscriptionProblem? FullQueue(StatusFacts facts)
@@ -194,14 +198,30 @@ public static class StatusRules
             IsSevere = rejected.Count > 0,
         };
 
-    private static SubscriptionProblem? ParkedEvents(int count) =>
-        count == 0 ? null : new(ProblemKind.Parked, $"{Count(count, "event")} could not be delivered.") { Count = count };
-
-    private static SubscriptionProblem? DeferredEvents(int count) =>
-        count == 0 ? null : new(ProblemKind.Deferred, $"{Count(count, "event is", "events are")} deferred after a refusal.")
+    private static SubscriptionProblem? ParkedEvents(StatusFacts facts)
+    {
+        if (facts.Parked == 0)
         {
-            Count = count,
+            return null;
+        }
+
+        var events = Count(facts.Parked, "event") + UndeliveredTypes.Qualify(facts.Types?.Parked);
+        return new(ProblemKind.Parked, $"{events} could not be delivered.") { Count = facts.Parked };
+    }
+
+    private static SubscriptionProblem? DeferredEvents(StatusFacts facts)
+    {
+        if (facts.Deferred == 0)
+        {
+            return null;
+        }
+
+        var events = Count(facts.Deferred, "event") + UndeliveredTypes.Qualify(facts.Types?.Deferred);
+        return new(ProblemKind.Deferred, $"{events} {(facts.Deferred == 1 ? "is" : "are")} deferred after a refusal.")
+        {
+            Count = facts.Deferred,
         };
+    }
 
     private static SubscriptionProblem? Backlog(StatusFacts facts, DeliveryPolicy policy, DateTimeOffset now) =>
         facts.OldestQueuedAt is { } oldest

@@ -14,7 +14,9 @@ public sealed class ReaderViewTests
     [InlineData(typeof(CertificateView), "ExpiresAt Issuer Pem Subject")]
     [InlineData(
         typeof(AttemptRecord),
-        "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
+        "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status "
+            + "Summary TimedOut Type")]
+    [InlineData(typeof(UndeliveredTypes), "Deferred Failing Parked")]
     [InlineData(
         typeof(SubscriptionListRow),
         "Customer CustomerPausedAt DueAt EventTypes Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError "
@@ -74,6 +76,7 @@ public sealed class ReaderViewTests
             TrustedCa = [new CertificateView("CN=CA", "CN=CA", at, "")],
             PreviousSecretUntil = at,
             Deferred = 1,
+            UndeliveredTypes = new UndeliveredTypes { Deferred = ["course.completed"] },
             LastDeliveredAt = at,
             OldestQueuedAt = at,
             Behind = true,

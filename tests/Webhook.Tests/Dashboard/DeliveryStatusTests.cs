@@ -423,6 +423,25 @@ public sealed class DeliveryStatusTests
         Assert.Contains("for 4 days", status.Next, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(5, Remedy.SendTest, "course.completed")]
+    [InlineData(0, Remedy.ChangeUrl, "URL")]
+    public void A_URL_that_has_worked_is_not_blamed_if_only_one_type_fails(int delivered, Remedy remedy, string word)
+    {
+        var view = View(Phase.Suspended) with
+        {
+            Delivered = delivered,
+            Undelivered = 1,
+            UndeliveredTypes = new UndeliveredTypes { Failing = ["course.completed"] },
+        };
+
+        var status = Lead(view, [Attempt(Outcome.Failed, 404, null) with { Type = "course.completed" }]);
+
+        Assert.Equal(remedy, status.Remedy);
+        Assert.Contains(word, status.Explanation, StringComparison.Ordinal);
+        Assert.Contains("course.completed", status.Headline, StringComparison.Ordinal);
+    }
+
     private static IReadOnlyList<DeliveryStatus> Describe(SubscriptionView view, AttemptRecord[] attempts, DeliveryPolicy? policy = null) =>
         DeliveryStatus.From(StatusRules.AddTo(view, Policy, Now), attempts, policy ?? Policy, Now);
 

@@ -27,6 +27,11 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
 
     internal static ChangeResult From(CommandRejected rejected)
     {
+        if (TestedTypes.IsNoExample(rejected))
+        {
+            return new(Severity.Info, rejected.Detail);
+        }
+
         rejected = ExpressionErrors.Reword(rejected);
         var text = rejected.Field is { } field ? $"{LabelFor(field)}: {rejected.Detail}" : rejected.Detail;
         return new(Severity.Error, text, rejected.ErrorKind) { Rejection = rejected };

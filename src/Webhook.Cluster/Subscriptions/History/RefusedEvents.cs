@@ -36,14 +36,15 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
             return latest.Rejection;
         }
 
-        var accepted = new List<JsonElement>();
+        var accepted = new List<ComparedEvent>();
         var records = latest.Value.Events.DistinctBy(e => e.EventId).Take(MaxCompared)
             .ToDictionary(e => e.EventId, e => e.Place, StringComparer.Ordinal);
         if (records.Count > 0)
         {
+            var newestFirst = latest.Value.Events.Select(e => e.EventId).ToList();
             await foreach (var found in history.DeliveredByIdAsync(id, records, cancellation))
             {
-                accepted.Add(JsonElement.Parse(found.Payload.Span));
+                accepted.Add(new ComparedEvent(JsonElement.Parse(found.Payload.Span), newestFirst.IndexOf(found.EventId)));
             }
         }
 
@@ -55,11 +56,17 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
 
         // Events that were parked by a failed transformation never reached the endpoint.
         var label = refused.Any(e => e.Event.Refusals > 0) ? "refused" : "parked";
-        var payloads = refused.Select(e => e.Payload).ToList();
-        var differences = id == Messages.Ids.Operations
-            ? EventComparison.Find(payloads, accepted, label, outage.Value)
-            : EventComparison.FindByType(payloads, accepted, label, outage.Value);
-        return new EventsCompared(refused.Count, accepted.Count, differences);
+        if (id == Messages.Ids.Operations)
+        {
+            var traits = EventComparison.Find(
+                [.. refused.Select(e => e.Payload)], [.. accepted.Select(e => e.Payload)], label, outage.Value);
+            return new EventsCompared(refused.Count, accepted.Count, traits);
+        }
+
+        var (differences, compared) = EventComparison.FindByType(
+            [.. refused.Select(e => new ComparedEvent(e.Payload, e.DeliveredSinceRefusal ?? long.MaxValue))], accepted, label,
+            outage.Value);
+        return new EventsCompared(refused.Count, compared, differences);
     }
 
     /// <summary>Returns deferred and parked events, newest first.</summary>
@@ -89,9 +96,9 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
         foreach (var (i, e) in newest.Index())
         {
             // Skip events that were delivered or dropped in the meantime.
-            if (found[i].Value is { Payload: { IsEmpty: false } payload })
+            if (found[i].Value is { Payload: { IsEmpty: false } payload, DeliveredSinceRefusal: var deliveries })
             {
-                refused.Add(new RefusedEvent(e, JsonElement.Parse(payload.Span)));
+                refused.Add(new RefusedEvent(e, JsonElement.Parse(payload.Span)) { DeliveredSinceRefusal = deliveries });
             }
         }
 
@@ -143,7 +150,11 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
 }
 
 /// <summary>A deferred or parked event with its payload.</summary>
-public sealed record RefusedEvent(EventView Event, JsonElement Payload);
+public sealed record RefusedEvent(EventView Event, JsonElement Payload)
+{
+    /// <inheritdoc cref="EventFound.DeliveredSinceRefusal"/>
+    public long? DeliveredSinceRefusal { get; init; }
+}
 
 /// <summary>How recently refused events differ from recently delivered events.</summary>
 /// <param name="Refused">The number of refused events compared.</param>

@@ -255,9 +255,17 @@ public sealed record DeliveryStatus(
     /// <param name="status">The HTTP status code; null if there was no response.</param>
     /// <param name="kind">The kind of error.</param>
     /// <param name="view">The subscription, whose configured credentials determine the advice for a 401.</param>
-    public static (string Advice, Remedy Remedy) AdviceFor(int? status, ErrorKind kind, SubscriptionView view) =>
+    /// <param name="type">The event's type, if known.</param>
+    public static (string Advice, Remedy Remedy) AdviceFor(
+        int? status, ErrorKind kind, SubscriptionView view, string? type = null) =>
         kind switch
         {
+            // The URL and the credentials have worked before, and only some types are affected.
+            _ when view.Delivered > 0 && UndeliveredTypes.MayConcernType(status, kind)
+                && view.UndeliveredTypes?.ListAll().Contains(type) == true => (
+                $"Check how the endpoint {(status == 403 ? "and its firewall handle" : "handles")} events of type {type}. "
+                    + "To compare, test this type and another.",
+                Remedy.SendTest),
             ErrorKind.UnknownHost or ErrorKind.NoNameServer => ("Check the URL.", Remedy.ChangeUrl),
             ErrorKind.UndecryptableSecret or ErrorKind.WrongAuthorization => ("", Remedy.ChangeAuthorization),
             ErrorKind.PlainHttp or ErrorKind.ReservedAddress or ErrorKind.WrongUrl => ("", Remedy.ChangeUrl),
@@ -332,7 +340,7 @@ public sealed record DeliveryStatus(
         }
 
         var (advice, remedy) = CertificateAdvice(view, attempt, problem)
-            ?? AdviceFor(attempt.Status, attempt.ErrorKind, view);
+            ?? AdviceFor(attempt.Status, attempt.ErrorKind, view, attempt.Type);
         var excerpt = attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<' ? body : null;
         return entry with
         {

@@ -1,0 +1,58 @@
+using System.Text.Json;
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace Webhook.Tests.Browser;
+
+[Collection(nameof(Browsers))]
+public sealed class RefusedTypeTests(CatalogNode platform, Chromium chromium)
+    : IClassFixture<CatalogNode>, IClassFixture<Chromium>
+{
+    private const string Lesson = "lesson.completed";
+    private const string Course = "course.completed";
+    private const string Badge = "badge.earned";
+
+    [Fact]
+    public async Task A_refused_type_is_in_the_headline_the_attempts_the_test_and_the_check()
+    {
+        const string id = "refused-type";
+        var customers = new Customers(platform.Node);
+        await using var endpoint = await ScriptedEndpoint.StartAsync(
+            request => JsonElement.Parse(request.Body).TryGetProperty("lesson", out _) ? 200 : 404);
+        await customers.CreateAsync(id, endpoint.Url, events: 1);
+        await customers.UntilAsync(id, view => view.GetProperty("delivered").GetInt32() == 1, "a lesson is delivered");
+        var expressions = new Dictionary<string, object>
+        {
+            [Course] = new { filter = (string?)null, transformation = (string?)null },
+            [Badge] = new { filter = (string?)null, transformation = "{badge: upper(data.badge)}" },
+        };
+        using var saved = await platform.Node.Api.PutAsJsonAsync(
+            $"/v1/subscriptions/{id}", new { event_types = $"{Lesson},{Course},{Badge}", expressions });
+        saved.EnsureSuccessStatusCode();
+        using var course = JsonContent.Create(new { type = Course, timestamp = DateTime.UtcNow });
+        course.Headers.Add("Idempotency-Key", "course-1");
+        (await platform.Node.Api.PostAsync($"/v1/subscriptions/{id}/events", course)).EnsureSuccessStatusCode();
+        await using var window = await chromium.OpenAsync(platform.Node.Setup.Url);
+        await window.OpenPortalAsync(await customers.LinkAsync(id));
+
+        await Expect(window.Page.Locator("#status")).ToContainTextAsync(Course);
+        await Expect(window.Page.Locator("section.status")).Not.ToContainTextAsync("URL");
+        await window.By(AriaRole.Link, "Attempts").Or(window.By(AriaRole.Tab, "Attempts")).ClickAsync();
+        await Expect(window.By(AriaRole.Table, "Recent attempts")).ToContainTextAsync(Course);
+        await window.ShootAsync("refused-type", true);
+
+        await window.OpenDialogAsync("Send test");
+        await window.SaysAsync($"{Course}: Test failed");
+        await window.Labelled("Event type").SelectOptionAsync(Badge);
+        await window.By(AriaRole.Button, "Send another test").ClickAsync();
+        await Expect(window.Page.Locator(".mud-dialog .mud-alert-text-info")).ToContainTextAsync("could not be tried");
+        await window.LeaveDialogAsync("Close");
+
+        await window.OpenDialogAsync("Check my endpoint");
+        await window.By(AriaRole.Button, "Run check").ClickAsync();
+        await window.SaysAsync($"Not checked: {Badge}");
+        await Expect(window.Page.Locator(".checks .tone-bad")).ToContainTextAsync(Course);
+        await window.ShootAsync("refused-type-check", false);
+        await window.AssertAccessibleAsync();
+    }
+}

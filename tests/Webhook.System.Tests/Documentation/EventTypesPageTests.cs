@@ -135,7 +135,25 @@ public sealed class EventTypesPageTests : IDisposable
 
         Assert.Equal("755\n644\n", await _shell.RunAsync($"stat --format %a event-types event-types/{Example}"));
         Assert.Matches(
-            @"--volume ""\$PWD/event-types:([^:]+):ro"" --env Webhook__EventTypesPath=\1\n", Assert.Single(Guide.CodeIn("text")));
+            @"--volume ""\$PWD/event-types:([^:]+):ro"" --env Webhook__EventTypesPath=\1\n", Guide.CodeIn("text").First());
+    }
+
+    [Fact]
+    public async Task The_check_of_a_changed_example_prints_what_the_guide_shows()
+    {
+        await SaveExampleAsync();
+        await using var node = await ApiNode.StartAsync($"--Webhook:EventTypesPath={Catalog}");
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", """
+            {"callback_url": "https://example.com", "event_types": ["course.completed"],
+             "expressions": {"course.completed": {"filter": "data.course.id == '3'", "transformation": null}}}
+            """);
+        _shell.Variables["WEBHOOK_URL"] = $"{node.Http.BaseAddress}";
+        await _shell.RunAsync($"mkdir new-event-types\nsed 's/\"3\"/3/' event-types/{Example} > new-event-types/{Example}");
+
+        var output = await _shell.RunAsync($"{Block("webhook event types check").TrimEnd()} || echo failed");
+
+        Assert.Contains(Regex.Replace(Guide.CodeIn("text").Last(), "  +", "\t"), output, StringComparison.Ordinal);
+        Assert.Contains("failed", output, StringComparison.Ordinal);
     }
 
     [Fact]

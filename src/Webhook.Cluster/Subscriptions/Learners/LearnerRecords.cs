@@ -79,8 +79,12 @@ internal sealed class LearnerRecords(LearnerKey learner)
     }
 
     /// <summary>Summaries and drops have no payload. They match by a 32-bit hash, which another learner can share.</summary>
-    public bool Matches(HistoryEntry entry) =>
-        entry.Payload.IsEmpty ? _hashes.Any(entry.Event.Learner.Matches) : learner.IsIn(entry.Payload);
+    public bool Matches(HistoryEntry entry) => entry.Payload.IsEmpty
+        ? _hashes.Any(entry.Event.Learner.Matches)
+        : Filter.IsIn(entry.Payload.Span) && learner.IsIn(entry.Payload);
+
+    public bool IsMentionedInData(HistoryEntry entry) =>
+        Filter.IsIn(entry.Payload.Span) && learner.IsMentionedInData(entry.Payload);
 
     public bool IsMentionedIn(AttemptRecord attempt) =>
         learner.IsMentioned(attempt.Excerpt) || learner.IsMentioned(attempt.Error);
@@ -91,9 +95,7 @@ internal sealed class LearnerRecords(LearnerKey learner)
         try
         {
             return HistoryEntry.In(row).Any(entry =>
-                Matches(entry)
-                || learner.IsMentionedInData(entry.Payload)
-                || (entry.Attempt is { } attempt && IsMentionedIn(attempt)));
+                Matches(entry) || IsMentionedInData(entry) || (entry.Attempt is { } attempt && IsMentionedIn(attempt)));
         }
         catch (SerializationException)
         {

@@ -52,11 +52,11 @@ internal sealed class RelatedEvents(string subscriptionId, LearnerTrails trails,
 
         foreach (var entry in entries.Where(entry => !entry.Payload.IsEmpty))
         {
-            if (trails.Find(entry.EventId) is not null && Learner.IsIn(entry.Payload))
+            if (trails.Records.Matches(entry))
             {
                 AddUserId(entry.Payload, record);
             }
-            else if (Learner.IsMentionedInData(entry.Payload))
+            else if (trails.Records.IsMentionedInData(entry))
             {
                 Add(entry, record, userId: null);
             }
@@ -79,7 +79,7 @@ internal sealed class RelatedEvents(string subscriptionId, LearnerTrails trails,
     /// <summary>Adds an event that has one of the learner's user ids, unless the search for the address finds it too.</summary>
     public void AddWithUserId(HistoryEntry entry, long record, string userId)
     {
-        if (!trails.Records.Matches(entry) && !Learner.IsMentionedInData(entry.Payload))
+        if (!trails.Records.Matches(entry) && !trails.Records.IsMentionedInData(entry))
         {
             Add(entry, record, userId);
         }

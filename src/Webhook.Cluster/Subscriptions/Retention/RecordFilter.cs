@@ -34,15 +34,14 @@ internal sealed class RecordFilter(SearchValues<string> texts)
             .Select(text => LongestUnescapedPart(text).ToLowerInvariant()).Distinct(StringComparer.Ordinal);
 
     /// <summary>Whether the record needs a closer look. Summaries and drops always do, because they hold hashes.</summary>
-    public bool MayMatch(JournalRow row)
-    {
-        if (row.Manifest == JournalRecords.EventDropped || JournalRecords.Summaries.Contains(row.Manifest))
-        {
-            return true;
-        }
+    public bool MayMatch(JournalRow row) =>
+        row.Manifest == JournalRecords.EventDropped || JournalRecords.Summaries.Contains(row.Manifest) || IsIn(row.Message);
 
-        var buffer = ArrayPool<char>.Shared.Rent(row.Message.Length);
-        var isFound = buffer.AsSpan(0, Encoding.Latin1.GetChars(row.Message, buffer)).ContainsAny(texts);
+    /// <summary>Whether a record or a payload has one of the texts.</summary>
+    public bool IsIn(ReadOnlySpan<byte> bytes)
+    {
+        var buffer = ArrayPool<char>.Shared.Rent(bytes.Length);
+        var isFound = buffer.AsSpan(0, Encoding.Latin1.GetChars(bytes, buffer)).ContainsAny(texts);
         ArrayPool<char>.Shared.Return(buffer);
         return isFound;
     }

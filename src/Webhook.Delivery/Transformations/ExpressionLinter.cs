@@ -293,6 +293,11 @@ internal sealed class ExpressionLinter(string text, string? label)
         }
 
         var missing = $"There is no field {(parent.IsPath ? $"{parent.Name}." : "")}{name}.";
+        if (ReferenceEquals(parent.Fields, _event.Fields) && Shape.Event.Fields!.ContainsKey(name))
+        {
+            return $"{missing} Only lessons have that field, so remove the part that reads it.";
+        }
+
         var candidates = parent.Descendants.Concat(_event.Descendants).TakeWhile(_ => TrySpend(1));
         var path = FieldSuggestion.Find(candidates, name);
         var suggestion = path is null ? "" : $" Did you mean {path}?";

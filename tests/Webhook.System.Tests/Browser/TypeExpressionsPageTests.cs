@@ -226,6 +226,35 @@ public sealed class TypeExpressionsPageTests(CatalogNode platform, Chromium chro
         _window.AssertQuiet();
     }
 
+    [Fact]
+    public async Task Check_filter_starts_at_the_troubled_type_among_many_and_claims_nothing_without_an_example()
+    {
+        var entries = Enumerable.Range(0, 98)
+            .ToDictionary(i => $"badge{i}.earned", object (i) => new { filter = $"data.level > `{i}`", transformation = "" });
+        entries[Course] = new { filter = "user.id == 'nobody'", transformation = "" };
+        await CreateAsync("own-7", new { event_types = entries.Keys.Append(Lesson), expressions = entries });
+        for (var i = 0; i < 10; i++)
+        {
+            await SendCourseAsync($"course-{i}", "7", "Sales");
+        }
+
+        await OpenAsync("Check filter");
+
+        await Expect(Radio(Course, "Events that meet a condition")).ToBeFocusedAsync();
+        await Expect(Editor(Course)).ToContainTextAsync("leaves out every recent event");
+        await Expect(Editor("badge7.earned")).ToContainTextAsync("could not be tried");
+        await Field(Course, "Type to copy the filter from").SelectOptionAsync("badge7.earned");
+        await Editor(Course).GetByRole(AriaRole.Button).ClickAsync();
+        await Expect(Field(Course, "Condition")).ToHaveValueAsync("data.level > `7`");
+        await _window.ShootAsync("own-many", isWhole: false);
+        await Field(Course, "Condition").FillAsync(Sales);
+        await Button("Save").ClickAsync();
+        await _window.LeaveDialogAsync("Replay 10 events");
+        await DeliveredAsync(10);
+        await _window.ShootAsync("own-many-card", isWhole: false);
+        _window.AssertQuiet();
+    }
+
     private static Dictionary<string, object> Entry(string type, string? filter, string? transformation) =>
         new() { [type] = new { filter, transformation } };
 

@@ -64,6 +64,15 @@ public sealed class SelectionPreviewTests(SharedNode shared) : IClassFixture<Sha
     }
 
     [Fact]
+    public async Task A_copy_that_reads_a_score_is_told_that_only_lessons_have_one()
+    {
+        var preview = await PreviewAsync(Adding(Course, $"score_percent >= `80` && {Sales}", ""), Recent(Lesson, "8", "Legal"));
+
+        Assert.Contains(preview.WarningsFor(Course, "filter"), text => text.Contains("Only lessons", StringComparison.Ordinal));
+        Assert.Contains("1 of 1 recent learner", preview.For(Course)!.Audience, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Without_an_example_nothing_is_claimed_about_an_expression()
     {
         var preview = await PreviewAsync(Adding(Unlisted, "data.role == 'admin'", "{id: data.id}"), Recent(Lesson, "7", "Sales"));

@@ -115,7 +115,7 @@ internal readonly record struct TypeSelection
     /// </summary>
     public bool Withholds(string? type) => Find(type) is null && HasTransformation;
 
-    /// <summary>The value of the field <c>type</c> as expressions and the endpoint see it; null if there is no such field.</summary>
+    /// <summary>The value of the field <c>type</c> as expressions and the endpoint see it; null if there is none.</summary>
     public string? LabelOf(string? type)
     {
         if (IsLesson(type))
@@ -162,7 +162,8 @@ internal readonly record struct TypeSelection
     }
 
     /// <summary>The same selection, with an entry for each copy of shared expressions.</summary>
-    public TypeSelection Expand() => IsShared ? new TypeSelection(List, For(null).Filter, For(null).Transformation, Entries) : this;
+    public TypeSelection Expand() =>
+        IsShared ? new TypeSelection(List, For(null).Filter, For(null).Transformation, Entries) : this;
 
     /// <summary>
     /// Applies a change without checking it; see <see cref="SelectionRules"/>. If nothing changes, the stored form stays too.

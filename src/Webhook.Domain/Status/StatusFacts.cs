@@ -105,9 +105,13 @@ public readonly record struct FilterFacts(long LeftOut, DateTimeOffset? LeftOutS
         }
 
         // Each filter must reach the threshold by itself.
-        var leavingOut = results.PassingNothing(selection).ToList() is [_, ..] passingNothing
-            ? passingNothing
-            : [.. results.ByType(selection).Where(item => item.Results.LeftOut > 0).OrderBy(item => -item.Results.LeftOut).Take(1)];
+        var leavingOut = results.PassingNothing(selection).ToList();
+        if (leavingOut.Count == 0)
+        {
+            var counting = results.ByType(selection).Where(item => item.Results.LeftOut > 0);
+            leavingOut.AddRange(counting.OrderByDescending(item => item.Results.LeftOut).Take(1));
+        }
+
         var failing = results.ByType(selection).Where(item => item.Results.FailingSince is not null).ToList();
         return new FilterFacts(
             leavingOut.Sum(item => item.Results.LeftOut), leavingOut.Min(item => item.Results.LeftOutSince),

@@ -52,6 +52,7 @@ internal static class LearnerCommands
 
                     // Each request is time-limited, and returns a cursor for the next request.
                     string? after = null;
+                    string? scope;
                     do
                     {
                         var page = await api.PostAsync(
@@ -69,6 +70,7 @@ internal static class LearnerCommands
                         Print(page);
                         isComplete &= page.GetProperty("unanswered").GetArrayLength() == 0;
                         after = page.GetProperty("next").GetString();
+                        scope = page.TryGetProperty("siblings", out _) ? Cell(page, "scope") : null;
                     }
                     while (after is not null);
 
@@ -81,7 +83,8 @@ internal static class LearnerCommands
                             : $"{ConsoleOutput.Events(count, "was", "were")} erased.");
                         if (only is not null)
                         {
-                            Console.WriteLine("Other subscriptions were not searched. To cover them, omit --subscription.");
+                            Console.WriteLine(
+                                $"{scope ?? "Other subscriptions were not searched."} To cover them, omit --subscription.");
                         }
                     }
 

@@ -25,6 +25,7 @@ internal static class LearnerFindCommand
         {
             Description = "Search only this subscription, which is much faster",
         };
+        var customer = new Option<string?>("--customer") { Description = "Search only this customer's subscriptions" };
         var since = TimeOption.Create("--since", "Only events received at or after this time, which is faster");
         var until = TimeOption.Create("--until", "Only events received before this time");
         var after = new Option<string?>("--after") { Description = "Cursor from a search that stopped early" };
@@ -36,6 +37,7 @@ internal static class LearnerFindCommand
         var command = new Command("find", "List a learner's events in one or all subscriptions, including rejected events")
         {
             subscription,
+            customer,
             since,
             until,
             after,
@@ -68,6 +70,7 @@ internal static class LearnerFindCommand
                     email = learner.Read(parsed).Email,
                     id = learner.Read(parsed).Id,
                     subscription = parsed.GetValue(subscription),
+                    customer = parsed.GetValue(customer),
                     since = parsed.GetValue(since),
                     until = parsed.GetValue(until),
                     // The node rejects a limit that is out of range.
@@ -99,6 +102,11 @@ internal static class LearnerFindCommand
         // A name is taken for an id, and then finds nothing.
         var by = isById && found.Events.Count == 0 ? " by learner id" : "";
         Note($"Searched {found.Subscription ?? searched}{by}; {count} found.");
+        if (found.Covered is [_, ..] covered)
+        {
+            Note($"Subscriptions of {found.Customer}: {string.Join(", ", covered)}");
+        }
+
         Note(found.Scope);
         if (found.Events.Any(e => e.Probable))
         {
@@ -123,7 +131,7 @@ internal static class LearnerFindCommand
 
         if (found.Next is { } next)
         {
-            var options = found.Subscription is null ? "--subscription or --since" : "--since";
+            var options = (found.Subscription ?? found.Customer) is null ? "--subscription or --since" : "--since";
             Note($"The search is not finished. For a faster search, set {options}. Continue with --after {next}");
         }
         else if (found is { Unanswered.Count: 0, Events.Count: > 0 })

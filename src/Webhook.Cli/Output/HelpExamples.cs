@@ -68,6 +68,7 @@ internal static class HelpExamples
         "webhook event types check new-event-types",
         "webhook learner find ann@example.com --since 7d",
         "webhook learner find ann@example.com --subscription acme",
+        "webhook learner find ann@example.com --customer acme",
         "webhook learner erase --email ann@example.com --dry-run",
         "webhook audit list --subscription acme --since 2026-12-25",
         "webhook audit list --all --output json",

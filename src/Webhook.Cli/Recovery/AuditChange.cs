@@ -37,6 +37,7 @@ internal sealed record AuditChange(
     {
         _ when Change is Create or Cancel => true,
         Pause or Resume => Change is Pause or Resume,
+        CustomerPause or CustomerResume => Change is CustomerPause or CustomerResume,
         ChangeSettings or RotateSecret => ChangesSettings && !earlier.Fields.Except(Fields).Any(),
         _ => false,
     };

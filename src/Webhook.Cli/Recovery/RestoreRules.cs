@@ -35,6 +35,8 @@ internal sealed class RestoreRules(
 
     private Newer PauseOrder => Compare(change => change.Change is Create or Pause or Resume);
 
+    private Newer CustomerPauseOrder => Compare(change => change.Change is Create or CustomerPause or CustomerResume);
+
     public RestoreDecision Decide()
     {
         if (restored is { Cancelled: true } && LastLostStartOrEnd?.Change == RemoveCustomer && !IsActiveInExport)
@@ -51,7 +53,7 @@ internal sealed class RestoreRules(
         var newOwner = FindAuditedNewOwner() ?? (isUrlCurrent ? null : FindExportedNewOwner());
         PauseReason?[] found = [newOwner, FindConflict(newer), FindUnexportedChanges(), FindUnexportedSecrets()];
         List<PauseReason> reasons = [.. found.OfType<PauseReason>()];
-        if (reasons.Count == 0 && FindPauseConflict(imports) is { } conflict)
+        if (reasons.Count == 0 && (FindPauseConflict(imports) ?? FindCustomerPauseConflict(imports)) is { } conflict)
         {
             reasons.Add(conflict);
         }
@@ -84,6 +86,11 @@ internal sealed class RestoreRules(
         else if (PauseOrder == Newer.Database)
         {
             fields.Remove("paused");
+        }
+
+        if (CustomerPauseOrder == Newer.Database)
+        {
+            fields.Remove(ImportRow.CustomerPausedField);
         }
 
         return fields;
@@ -189,8 +196,7 @@ internal sealed class RestoreRules(
         var isPaused = row is null || PauseOrder == Newer.Database
             ? restored?.Paused == true
             : IsExported("paused", JsonValueKind.True);
-        var changes = _lost.FindAll(change =>
-            !IsInRow(change) && (change.ChangesSettings || change.Change == Pause || (change.Change == Resume && isPaused)));
+        var changes = _lost.FindAll(change => !IsInRow(change) && (change.ChangesSettings || ChangesPause(change)));
         if (changes.Count == 0)
         {
             return null;
@@ -201,6 +207,9 @@ internal sealed class RestoreRules(
         return new PauseReason(
             $"These changes may be missing, so check them: {string.Join("; ", names.Distinct())}.",
             DoubtsFilter: changes.Exists(change => change.Fields.Any(PauseReason.SelectsEvents)));
+
+        bool ChangesPause(AuditChange change) =>
+            change.Change is Pause or CustomerPause or CustomerResume || (change.Change == Resume && isPaused);
     }
 
     private bool IsInRow(AuditChange lost)
@@ -254,6 +263,26 @@ internal sealed class RestoreRules(
 
         // Only an import can have hidden a new owner.
         return new PauseReason(text, DoubtsOwner: row is not null && !isDatabaseNewer && !history.IsComplete);
+    }
+
+    /// <summary>As with the operator's pause, only the audit log proves that the customer's pause has ended.</summary>
+    private PauseReason? FindCustomerPauseConflict(bool imports)
+    {
+        var isPaused = restored?.CustomerPaused == true;
+        var differs = IsExported(ImportRow.CustomerPausedField, isPaused ? JsonValueKind.False : JsonValueKind.True);
+        if (!differs || CustomerPauseOrder == Newer.Database)
+        {
+            return null;
+        }
+
+        var isSettled = imports && CustomerPauseOrder == Newer.Export;
+        if (!isPaused)
+        {
+            return isSettled ? null : new("The customer has paused it in the export, but not in the database.");
+        }
+
+        var wasResumed = history.IsComplete && _lost.Exists(change => change.Change == CustomerResume);
+        return isSettled && wasResumed ? null : new("The customer had paused it in the database, but not in the export.");
     }
 
     private bool IsExported(string flag, JsonValueKind value) => row?[flag]?.GetValueKind() == value;

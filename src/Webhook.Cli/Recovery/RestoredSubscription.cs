@@ -16,6 +16,8 @@ internal sealed record RestoredSubscription(JsonObject Fields, DateTimeOffset? C
 
     public bool Paused => (bool)Fields["paused"]!;
 
+    public bool CustomerPaused => (bool?)Fields[ImportRow.CustomerPausedField] == true;
+
     public bool Cancelled => (bool)Fields["cancelled"]!;
 
     /// <summary>Empty for a cancelled subscription, whose secrets cannot be entered again.</summary>
@@ -24,7 +26,7 @@ internal sealed record RestoredSubscription(JsonObject Fields, DateTimeOffset? C
 
     private JsonObject Secrets => Fields[ImportSecrets.Field]!.AsObject();
 
-    /// <summary>Names the fields that an import of the row would change, except for the pause.</summary>
+    /// <summary>Names the fields that an import of the row would change, except for the pauses.</summary>
     public List<string> FindDifferences(JsonObject row, SecretReader read)
     {
         if (Cancelled)
@@ -41,7 +43,9 @@ internal sealed record RestoredSubscription(JsonObject Fields, DateTimeOffset? C
         List<string> names = [.. settings.Select(setting => setting.Name).Except(SelectionFields.Names), .. selection.Changed];
         return Differs("cancelled") ? ["cancelled", .. names] : names;
 
-        bool Differs(string field) => row.ContainsKey(field) && !JsonNode.DeepEquals(row[field], Fields[field]);
+        bool Differs(string field) => IsImported(field) && !JsonNode.DeepEquals(row[field], Fields[field]);
+
+        bool IsImported(string field) => field == CustomerRules.CustomerField ? row[field] is not null : row.ContainsKey(field);
 
         Secret? Read(string field, JsonNode? value) => value is null ? null : read(Id, field, $"{value}");
     }

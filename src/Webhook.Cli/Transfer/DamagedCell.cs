@@ -44,7 +44,7 @@ internal static partial class DamagedCell
         }
 
         // A long list of 16-digit ids always has some that end in 0.
-        var suspiciousZeros = column == "id" ? 3 : 1;
+        var suspiciousZeros = column is "id" or "customer" ? 3 : 1;
         return FloatingPoint.IsMatch(cell) || ZeroFilled.Match(cell).Groups["zeros"].Length >= suspiciousZeros
             ? "The number looks rounded by a spreadsheet. Format the column as text, and enter the value again."
             : null;

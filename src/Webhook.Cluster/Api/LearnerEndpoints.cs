@@ -15,6 +15,7 @@ internal static class LearnerEndpoints
     private const string Email = "email";
     private const string Id = "id";
     private const string Subscription = "subscription";
+    private const string Customer = CustomerRules.CustomerField;
     private const string DryRun = "dry_run";
     private const string WithMentions = "with_mentions";
     private const string After = "after";
@@ -29,7 +30,8 @@ internal static class LearnerEndpoints
             .WithSummary("Find a learner's events")
             .WithDescription(
                 "Lists a learner's events by email address or id, including rejected and dropped events. With `subscription`, "
-                    + "searches only that subscription, which is much faster. A search by email address also lists `related` "
+                    + "searches only that subscription, which is much faster. With `customer`, searches that customer's "
+                    + "subscriptions, and names them in `covered`. A search by email address also lists `related` "
                     + "events, which an erasure would leave. "
                     + "Repeat the request with `next` as `after` until `next` is null. A page can repeat an event.")
             .Accepts<LearnerSearchBody>("application/json").Produces<LearnerEvents>()
@@ -50,7 +52,8 @@ internal static class LearnerEndpoints
 
     private static async Task<IResult> FindAsync(HttpContext context, Caller caller, ClusterOperations cluster)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, Subscription, Since, Until, Limit, After);
+        var (body, problem) =
+            await JsonBody.ReadObjectAsync(context, Email, Id, Subscription, Customer, Since, Until, Limit, After);
         if (problem is not null)
         {
             return problem;
@@ -72,7 +75,13 @@ internal static class LearnerEndpoints
             return Problem.Invalid(Limit, "Expected an integer.");
         }
 
-        var query = new LearnerQuery(learner, since, until, limit) { Subscription = subscription };
+        var customer = ReadText(body, Customer);
+        if (customer is null && ReadAny(body, Customer) is not null)
+        {
+            return Problem.Invalid(Customer, "Expected a customer id. To search all subscriptions, leave it out.");
+        }
+
+        var query = new LearnerQuery(learner, since, until, limit) { Subscription = subscription, Customer = customer };
         return Problem.CheckLimit(limit)
             ?? ApiResults.From(await cluster.FindLearnerAsync(caller, query, position, context.RequestAborted));
     }
@@ -157,9 +166,10 @@ internal static class LearnerEndpoints
     /// <param name="Limit">The maximum number of events, from 1 to 1,000; 100 by default.</param>
     /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
     /// <param name="Subscription">Searches only this subscription.</param>
+    /// <param name="Customer">Searches only this customer's subscriptions. Cannot be combined with <c>subscription</c>.</param>
     private sealed record LearnerSearchBody(
         string? Email = null, string? Id = null, string? Since = null, string? Until = null, int? Limit = null,
-        string? After = null, string? Subscription = null);
+        string? After = null, string? Subscription = null, string? Customer = null);
 
     /// <summary>Identifies the learner whose data is erased.</summary>
     /// <param name="Email">The learner's email address (case-insensitive). Give either <c>email</c> or <c>id</c>.</param>

@@ -55,6 +55,28 @@ public sealed class FailoverRepairTests
             async () => await connection.ExecuteAsync<long>($"SELECT count(*) FROM {records}") > 0, "the records are back");
     }
 
+    [Fact]
+    public async Task A_customers_pause_that_a_failover_has_lost_is_restored_and_survives_a_restart()
+    {
+        const string path = $"/v1/subscriptions/{Id}";
+        using var folder = new TempFolder();
+        await using (var node = await ApiNode.StartAsync(folder))
+        {
+            await node.OkAsync(HttpMethod.Put, path, """{"callback_url":"http://127.0.0.1:1/hook","customer":"acme"}""");
+            await node.OkAsync(HttpMethod.Post, $"{path}/customer-pause");
+            await using var connection = node.Services.GetRequiredService<Database>().Connect();
+            Assert.Equal(1, await connection.ExecuteAsync("DELETE FROM journal WHERE manifest = 'pb1'"));
+
+            node.Services.GetRequiredService<HeartbeatEvidence>().Writing(new ServerIdentity("former"), CancellationToken.None);
+
+            var rounds = node.Services.GetRequiredService<RepairRounds>();
+            await Eventually.TrueAsync(() => rounds is { Current: > 0, Status.IsCheckingStates: false }, "the repair has ended");
+        }
+
+        await using var restarted = await ApiNode.StartAsync(folder);
+        Assert.Equal("""["customer"]""", (await restarted.GetAsync(path)).GetProperty("paused_by").GetRawText());
+    }
+
     /// <summary>Otherwise an outbox that asks another node would not resend its events.</summary>
     [Fact]
     public async Task A_node_that_finds_a_loss_replaces_the_epoch_without_a_checkpoint_request()

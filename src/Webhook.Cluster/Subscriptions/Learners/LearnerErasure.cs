@@ -87,9 +87,22 @@ internal sealed class LearnerErasure(
             return NotRepaired;
         }
 
+        var siblings = subscriptionId is null ? null : await scan.FindSiblingsAsync(subscriptionId, cancellation);
         var page = await ErasePageAsync(learner, subscriptionId, after, isDryRun, audit, startedAt, cancellation);
-        return await repair.HasFailedOverAsync(repaired, cancellation) ? NotRepaired : page;
+        if (await repair.HasFailedOverAsync(repaired, cancellation))
+        {
+            return NotRepaired;
+        }
+
+        return siblings is (var customer, [_, ..] others) ? page.Map(erasure => WithSiblings(erasure, customer, others)) : page;
     }
+
+    private static Erasure WithSiblings(Erasure erasure, string customer, List<string> others) => erasure with
+    {
+        Siblings = others,
+        Scope = $"{erasure.Scope} The customer {customer} has {CountText.Count(others.Count, "other subscription")}, which may "
+            + $"also hold the learner's data: {EventTypeList.Describe(others)}.",
+    };
 
     private async Task<Result<Erasure>> ErasePageAsync(
         LearnerKey learner, string? subscriptionId, ScanPosition? after, bool isDryRun, Func<ErasedBacklog, Task> audit,
@@ -112,7 +125,8 @@ internal sealed class LearnerErasure(
 
         var records = new LearnerRecords(learner);
         var lastId = position.SubscriptionId;
-        await foreach (var subscription in scan.SubscriptionsAsync(records, subscriptionId, position, cancellation))
+        List<string>? scope = subscriptionId is null ? null : [subscriptionId];
+        await foreach (var subscription in scan.SubscriptionsAsync(records, scope, position, cancellation))
         {
             var (id, next) = (subscription.Id, new ScanPosition(subscription.Id, 0));
             if (subscription.IsCandidate)
@@ -500,6 +514,10 @@ public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<st
 
     /// <summary>Says that other subscriptions were not searched; null if the request named no subscription.</summary>
     public string? Scope { get; init; }
+
+    /// <summary>The same customer's other subscriptions, which were not searched. Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Siblings { get; init; }
 }
 
 /// <summary>An erased event.</summary>

@@ -9,8 +9,8 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>
-/// Lists a learner's events in one or all subscriptions. A request searches until its time limit, or for up to twice as long to
-/// learn what became of an event or to find related events, and then returns a cursor.
+/// Lists a learner's events in one subscription, in a customer's, or in all. A request searches until its time limit, or for
+/// up to twice as long to learn what became of an event or to find related events, and then returns a cursor.
 /// </summary>
 internal sealed class LearnerFinder(
     JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RelatedSearch relatedSearch,
@@ -31,7 +31,8 @@ internal sealed class LearnerFinder(
             return new CommandRejected(CommandError.Invalid, "until", "The end of the time range must be after its start.");
         }
 
-        if (await scan.CheckScopeAsync(query.Subscription, after, cancellation) is { } invalid)
+        var (scope, invalid) = await FindScopeAsync(query, after, cancellation);
+        if (invalid is not null)
         {
             return invalid;
         }
@@ -43,7 +44,8 @@ internal sealed class LearnerFinder(
 
         try
         {
-            var found = await Task.Run(() => SearchAsync(query, after ?? new ScanPosition("", 0), cancellation), cancellation);
+            var position = after ?? new ScanPosition("", 0);
+            var found = await Task.Run(() => SearchAsync(query, scope, position, cancellation), cancellation);
             return found with { Scope = DescribeScope(query, hasTypes: found.Events.Any(e => e.Type is not null)) };
         }
         finally
@@ -52,17 +54,43 @@ internal sealed class LearnerFinder(
         }
     }
 
-    private async Task<LearnerEvents> SearchAsync(LearnerQuery query, ScanPosition position, CancellationToken cancellation)
+    /// <summary>The subscriptions to search, which are null for all.</summary>
+    private async Task<(List<string>? Ids, CommandRejected? Rejection)> FindScopeAsync(
+        LearnerQuery query, ScanPosition? after, CancellationToken cancellation)
     {
-        var result = new LearnerEvents([], 0, 0, [], null, "", []) { Subscription = query.Subscription };
-        var search = new Search(
-            query, new LearnerRecords(query.Learner) { WrittenSince = GetWrittenSince(query.Since) },
-            await rejections.FindAsync(query.Learner, query.Subscription, cancellation), Stopwatch.GetTimestamp());
-        var searched = 0;
-        await foreach (var subscription in scan.SubscriptionsAsync(search.Records, query.Subscription, position, cancellation))
+        if (query.Customer is null)
+        {
+            var rejection = await scan.CheckScopeAsync(query.Subscription, after, cancellation);
+            return (query.Subscription is { } id ? [id] : null, rejection);
+        }
+
+        if (query.Subscription is not null)
+        {
+            return (null, new(CommandError.Invalid, CustomerRules.CustomerField, "Name a customer or a subscription, not both."));
+        }
+
+        var ids = await scan.ListScopeAsync(query.Customer, after, cancellation);
+        return (ids.Value, ids.Rejection);
+    }
+
+    private async Task<LearnerEvents> SearchAsync(
+        LearnerQuery query, List<string>? scope, ScanPosition position, CancellationToken cancellation)
+    {
+        var result = new LearnerEvents([], 0, 0, [], null, "", [])
+        {
+            Subscription = query.Subscription,
+            Customer = query.Customer,
+        };
+        var rejected = scope is null ? await rejections.FindAsync(query.Learner, null, cancellation) : null;
+        var records = new LearnerRecords(query.Learner) { WrittenSince = GetWrittenSince(query.Since) };
+        var startedAt = Stopwatch.GetTimestamp();
+        List<string> searched = [];
+        await foreach (var subscription in scan.SubscriptionsAsync(records, scope, position, cancellation))
         {
             var id = subscription.Id;
             var next = new ScanPosition(id, 0);
+            var search = new Search(
+                query, records, rejected ?? await rejections.FindAsync(query.Learner, id, cancellation), startedAt);
             if (subscription.IsCandidate || search.Rejected.Contains(id))
             {
                 var found = await SearchSubscriptionAsync(
@@ -79,15 +107,21 @@ internal sealed class LearnerFinder(
                 next = found.Rest ?? next;
             }
 
-            searched += next.IsInside ? 0 : 1;
+            if (!next.IsInside)
+            {
+                searched.Add(id);
+            }
+
             if (next.IsInside || (subscription.CanStop && search.Elapsed > _timeLimit))
             {
-                next = next with { IsScoped = query.Subscription is not null };
-                return result with { Subscriptions = searched, Next = next.ToString() };
+                return Page() with { Next = (next with { IsScoped = scope is not null }).ToString() };
             }
         }
 
-        return result with { Subscriptions = searched, OtherCauses = await ListCausesAsync(query, cancellation) };
+        return Page() with { OtherCauses = await ListCausesAsync(query, scope, cancellation) };
+
+        LearnerEvents Page() =>
+            result with { Subscriptions = searched.Count, Covered = query.Customer is null ? null : searched };
     }
 
     private async Task<Findings> SearchSubscriptionAsync(
@@ -196,6 +230,7 @@ internal sealed class LearnerFinder(
 
     private string DescribeScope(LearnerQuery query, bool hasTypes) =>
         (query.Subscription is { } id ? $"{LearnerScan.DescribeScope(id)} " : "")
+        + (query.Customer is { } customer ? $"Only the listed subscriptions of the customer {customer} were searched. " : "")
         + "The search covers queued and parked events, deliveries and rejections of the last "
         + $"{TimeText.Format(RejectionTable.GetLifetime(policy))}, and discards of the last {TimeText.Format(policy.Retention)}."
         + (query.Since is { } since ? $" Events that arrived before {TimeText.Utc(since)} are left out." : "")
@@ -205,10 +240,14 @@ internal sealed class LearnerFinder(
                 + "To find results that were sent late, search without an end date."
             : "");
 
-    private async Task<List<string>> ListCausesAsync(LearnerQuery query, CancellationToken cancellation)
+    private async Task<List<string>> ListCausesAsync(LearnerQuery query, List<string>? scope, CancellationToken cancellation)
     {
-        var unidentified = await rejections.CountUnidentifiedAsync(
-            query.Learner, query.Subscription, query.Since, query.Until, cancellation);
+        var unidentified = 0;
+        foreach (var id in scope?.Cast<string?>() ?? [null])
+        {
+            unidentified += await rejections.CountUnidentifiedAsync(query.Learner, id, query.Since, query.Until, cancellation);
+        }
+
         List<string> causes =
         [
             "The event was never sent, is still with the sender, or was rejected there and not reported. Check the sender's "
@@ -229,7 +268,7 @@ internal sealed class LearnerFinder(
                     + "rejected events.");
         }
 
-        if (query.Subscription is not null)
+        if (scope is not null)
         {
             causes.Insert(0, "The event was sent to another subscription. Search all subscriptions.");
         }
@@ -254,6 +293,9 @@ internal sealed record LearnerQuery(
 {
     /// <summary>The only subscription to search; null for all.</summary>
     public string? Subscription { get; init; }
+
+    /// <summary>The customer whose subscriptions are searched; null for all.</summary>
+    public string? Customer { get; init; }
 
     public bool Covers(DateTimeOffset at) => (Since is null || at >= Since) && (Until is null || at < Until);
 }

@@ -10,9 +10,15 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>The places in which lookups and erasures search for a learner.</summary>
 internal sealed class LearnerScan(
-    LearnerJournal journal, SubscriptionListSearch list, SubscriptionDirectory directory, SubscriptionClient client)
+    LearnerJournal journal, SubscriptionListSearch list, SubscriptionListTable table, SubscriptionDirectory directory,
+    SubscriptionClient client)
 {
     private const int PageSize = 1_000;
+
+    private static readonly CommandRejected CursorOfOtherScope = new(
+        CommandError.Invalid, "after",
+        "The cursor is from a request for other subscriptions. Repeat that request's subscription or customer, or omit the "
+            + "cursor.");
 
     /// <summary>Tells the caller of a request that names a subscription what was left out.</summary>
     public static string DescribeScope(string subscriptionId) =>
@@ -28,9 +34,7 @@ internal sealed class LearnerScan(
     {
         if (after is not null && (after.IsScoped ? after.SubscriptionId : null) != subscriptionId)
         {
-            return new CommandRejected(
-                CommandError.Invalid, "after",
-                "The cursor is from a request for other subscriptions. Repeat that request's subscription, or omit the cursor.");
+            return CursorOfOtherScope;
         }
 
         if (subscriptionId is null)
@@ -50,26 +54,62 @@ internal sealed class LearnerScan(
                 "No subscription has this id. Check its spelling and case, or leave it out to search all subscriptions.");
     }
 
+    /// <summary>Returns a customer's subscriptions in order, with the checks of <see cref="CheckScopeAsync"/>.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<Result<List<string>>> ListScopeAsync(string customer, ScanPosition? after, CancellationToken cancellation)
+    {
+        if (Ids.CheckCustomerId(customer) is { } problem)
+        {
+            return new CommandRejected(CommandError.Invalid, CustomerRules.CustomerField, problem);
+        }
+
+        var ids = await ListIdsAsync(new SubscriptionListFilter { Customer = customer }, cancellation);
+        if (ids.Count == 0)
+        {
+            return new CommandRejected(
+                CommandError.NotFound, CustomerRules.CustomerField,
+                "No listed subscription has this customer. Check its spelling and case, or leave it out to search all "
+                    + "subscriptions.");
+        }
+
+        return after is null || (after.IsScoped && ids.Contains(after.SubscriptionId)) ? ids : CursorOfOtherScope;
+    }
+
+    /// <summary>Returns a subscription's customer and their other subscriptions; null if it has no customer.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<(string Customer, List<string> Ids)?> FindSiblingsAsync(string id, CancellationToken cancellation)
+    {
+        if (await table.FindCustomerAsync(id, cancellation) is not { } customer)
+        {
+            return null;
+        }
+
+        var ids = await ListIdsAsync(new SubscriptionListFilter { Customer = customer }, cancellation);
+        ids.Remove(id);
+        return (customer, ids);
+    }
+
     /// <summary>Streams the subscriptions from <paramref name="position"/> on, and says which ones to search.</summary>
     /// <param name="records">The learner.</param>
-    /// <param name="subscriptionId">The only subscription to search; null for all.</param>
+    /// <param name="scope">The only subscriptions to search, in order; null for all.</param>
     /// <param name="position">Where the previous request stopped.</param>
     /// <param name="cancellation">Stops the search.</param>
     public async IAsyncEnumerable<ScannedSubscription> SubscriptionsAsync(
-        LearnerRecords records, string? subscriptionId, ScanPosition position,
+        LearnerRecords records, List<string>? scope, ScanPosition position,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        if (subscriptionId is not null)
+        if (scope is not null)
         {
-            if (position.SubscriptionId != subscriptionId || position.IsInside)
+            var done = scope.IndexOf(position.SubscriptionId) + (position.IsInside ? 0 : 1);
+            foreach (var id in scope.Skip(done))
             {
-                yield return new ScannedSubscription(subscriptionId, IsCandidate: true, MustAsk: true, CanStop: false);
+                yield return new ScannedSubscription(id, IsCandidate: true, MustAsk: true, CanStop: id != scope[^1]);
             }
 
             yield break;
         }
 
-        var withParked = await WithParkedAsync(cancellation);
+        var withParked = (await ListIdsAsync(new SubscriptionListFilter(WithParked: true), cancellation)).ToHashSet();
         var after = position.SubscriptionId;
         if (position.IsInside)
         {
@@ -114,15 +154,12 @@ internal sealed class LearnerScan(
         return new HeldByLearner(events, start);
     }
 
-    private async Task<HashSet<string>> WithParkedAsync(CancellationToken cancellation)
+    private async Task<List<string>> ListIdsAsync(SubscriptionListFilter filter, CancellationToken cancellation)
     {
-        var ids = new HashSet<string>(StringComparer.Ordinal);
-        string? after = null;
-        while (await list.PageAsync(new SubscriptionListFilter(WithParked: true), after, before: null, PageSize, cancellation)
-                is { Count: > 0 } page)
+        List<string> ids = [];
+        while (await list.PageAsync(filter, ids.LastOrDefault(), before: null, PageSize, cancellation) is { Count: > 0 } page)
         {
-            ids.UnionWith(page.Select(row => row.Id));
-            after = page[^1].Id;
+            ids.AddRange(page.Select(row => row.Id));
         }
 
         return ids;
@@ -160,7 +197,7 @@ public sealed record ScanPosition(string SubscriptionId, long Record, long Waits
 
     private const string ScopedSuffix = "only";
 
-    /// <summary>Whether the request is limited to <see cref="SubscriptionId"/>.</summary>
+    /// <summary>Whether the request is limited to <see cref="SubscriptionId"/>, or to its customer's subscriptions.</summary>
     public bool IsScoped { get; init; }
 
     /// <summary>The scan for the learner's user ids in that subscription; null if none is known, or if it is complete.</summary>

@@ -1,3 +1,5 @@
+using LinqToDB;
+using LinqToDB.Async;
 using LinqToDB.Data;
 using LinqToDB.Mapping;
 using Webhook.Domain;
@@ -83,6 +85,13 @@ public sealed class SubscriptionListTable(Database database)
             },
             cancellationToken);
     }
+
+    /// <summary>Returns null if the subscription has no customer, or no row yet.</summary>
+    internal Task<string?> FindCustomerAsync(string id, CancellationToken cancellationToken) => ReadAsync(
+        connection => connection.GetTable<SubscriptionListRecord>()
+            .Where(r => r.Id == id && r.DetailsSequence == r.SequenceNumber)
+            .Select(r => r.Customer).FirstOrDefaultAsync(cancellationToken),
+        cancellationToken);
 
     /// <summary>Runs a query, creating the table first if necessary.</summary>
     internal async Task<T> ReadAsync<T>(Func<DataConnection, Task<T>> read, CancellationToken cancellationToken)

@@ -8,11 +8,13 @@ using Webhook.Domain;
 namespace Webhook.Tests.Cli.Recovery;
 
 internal sealed record ModelSubscription(
-    string Url, string Token, string Filter, string Header, bool Paused = false, bool Cancelled = false)
+    string Url, string Token, string Filter, string Header, bool Paused = false, bool Cancelled = false,
+    bool CustomerPaused = false)
 {
-    public static ModelSubscription From(JsonObject row, bool wasPaused) => new(
+    public static ModelSubscription From(JsonObject row, ModelSubscription? old) => new(
         $"{row["callback_url"]}", $"{row["encrypted_secrets"]!["authorization"]}", $"{row["filter"]}",
-        $"{row["encrypted_secrets"]!["headers.X-Key"]}", (bool?)row["paused"] ?? wasPaused);
+        $"{row["encrypted_secrets"]!["headers.X-Key"]}", (bool?)row["paused"] ?? old?.Paused ?? false,
+        CustomerPaused: (bool?)row["customer_paused"] ?? old?.CustomerPaused ?? false);
 
     public JsonObject ToRow() => new()
     {
@@ -21,6 +23,7 @@ internal sealed record ModelSubscription(
         ["filter"] = Filter,
         ["headers_set"] = new JsonArray("X-Key"),
         ["paused"] = Paused,
+        ["customer_paused"] = CustomerPaused,
         ["cancelled"] = Cancelled,
         ["encrypted_secrets"] = new JsonObject { ["authorization"] = Token, ["headers.X-Key"] = Header },
     };
@@ -29,7 +32,8 @@ internal sealed record ModelSubscription(
 /// <summary>A database with at most one subscription, and its audit log, newest first. Times are seconds.</summary>
 internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<AuditChange> Log, int? ChangedAt = null)
 {
-    public static readonly string[] Changes = ["create", "cancel", "pause", "resume", "callback_url", "authorization", "filter"];
+    public static readonly string[] Changes =
+        ["create", "cancel", "pause", "resume", "customer pause", "customer resume", "callback_url", "authorization", "filter"];
 
     public static readonly ModelDatabase Empty = new ModelDatabase(null, []).Audit(-2_000, "test mail");
 
@@ -38,7 +42,8 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
     /// <summary>Does nothing if the subscription's state forbids the change.</summary>
     public ModelDatabase Change(string change, int at, string by = "operations")
     {
-        if (IsActive == (change == "create"))
+        var isRepeated = change == (State?.CustomerPaused == true ? "customer pause" : "customer resume");
+        if (IsActive == (change == "create") || isRepeated)
         {
             return this;
         }
@@ -47,7 +52,8 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
         var state = change switch
         {
             "create" => new ModelSubscription(value, value, value, value),
-            "cancel" => State! with { Cancelled = true, Paused = false },
+            "cancel" => State! with { Cancelled = true, Paused = false, CustomerPaused = false },
+            "customer pause" or "customer resume" => State! with { CustomerPaused = change == "customer pause" },
             "pause" or "resume" => State! with { Paused = change == "pause" },
             "callback_url" => State! with { Url = value },
             "authorization" => State! with { Token = value },
@@ -89,7 +95,8 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
         else if (decision.Row is not null)
         {
             var wasPaused = State?.Paused == true;
-            var state = ModelSubscription.From(decision.Row, wasPaused);
+            var state = ModelSubscription.From(decision.Row, State);
+            after = after.Change(state.CustomerPaused ? "customer pause" : "customer resume", at, By);
             after = after.Change(IsActive ? "authorization" : "create", at, By) with { State = state };
             after = state.Paused == wasPaused ? after : after.Change(state.Paused ? "pause" : "resume", at, By);
         }

@@ -61,6 +61,41 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     [Fact]
+    public async Task An_export_restores_customers_and_their_pauses_and_a_later_pause_is_listed()
+    {
+        await using var node = await RestoreAsync();
+        string[] ids = ["gets-customer", "later-pause", "keeps-customer", "new"];
+        foreach (var id in ids[..3])
+        {
+            var settings = new { callback_url = OldUrl, customer = id == "gets-customer" ? null : "acme" };
+            await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
+        }
+
+        var at = DateTimeOffset.UtcNow;
+        var rows = ids.Select(id => new
+        {
+            id,
+            callback_url = OldUrl,
+            customer = id == "keeps-customer" ? null : "acme",
+            name = "HR",
+            paused = false,
+            customer_paused = id is "gets-customer" or "new",
+            cancelled = false,
+            secret_set = false,
+        });
+        var export = JsonSerializer.SerializeToUtf8Bytes(new { exported_at = at, node_time = true, subscriptions = rows });
+        AuditChange lost = new(at.AddMinutes(1), "portal link", "customer pause", "later-pause", null, null);
+
+        var (report, output) = await RecoverAsync(node, export, [lost], learners: null);
+
+        Assert.Equal(["later-pause"], report.Paused.Intersect(ids));
+        Assert.Matches("later-pause: .*customer pause", output);
+        string[] pauses = ["""["customer"]""", """["operator"]""", "", """["customer"]"""];
+        Assert.Equal(pauses, await Task.WhenAll(ids.Select(id => ReadAsync(node, id, "paused_by"))));
+        Assert.All(await Task.WhenAll(ids.Select(id => ReadAsync(node, id, "customer"))), text => Assert.Equal("acme", text));
+    }
+
+    [Fact]
     public async Task Without_an_audit_log_that_reaches_the_backup_a_changed_URL_stays_paused_wherever_earlier_runs_were_interrupted()
     {
         await using var node = await RestoreAsync();
@@ -238,6 +273,9 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             }
         }
     }
+
+    private static async Task<string> ReadAsync(ApiNode node, string id, string field) =>
+        (await node.GetAsync($"/v1/subscriptions/{id}")).TryGetProperty(field, out var value) ? $"{value}" : "";
 
     private async Task<ApiNode> RestoreAsync()
     {

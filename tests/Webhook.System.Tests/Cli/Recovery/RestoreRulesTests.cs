@@ -12,6 +12,13 @@ public sealed class RestoreRulesTests
     private const int SecondRun = 700;
 
     private static readonly ModelDatabase Active = ModelDatabase.Empty.Change("create", -1_000);
+
+    private static readonly ModelDatabase[] Starts =
+    [
+        ModelDatabase.Empty, Active, Active.Change("pause", -900), Active.Change("customer pause", -900),
+        Active.Change("cancel", -900),
+    ];
+
     private static readonly List<Incident> FarApart = [.. ListIncidents(step: 60, skew: 0)];
 
     [Theory]
@@ -64,10 +71,12 @@ public sealed class RestoreRulesTests
     [InlineData("authorization")]
     [InlineData("headers")]
     [InlineData("pause")]
+    [InlineData("customer-pause")]
     public void A_repeated_run_keeps_the_operators_correction(string changes) => Assert.All(FarApart, incident =>
     {
         var recovered = incident.Backup.Recover(incident.Export, incident.Log, FirstRun).After;
-        var corrected = changes.Split(' ').Aggregate(recovered, (database, change) => database.Change(change, Correction));
+        var corrected = changes.Split(' ')
+            .Aggregate(recovered, (database, change) => database.Change(change.Replace('-', ' '), Correction));
         Assert.Equal(corrected.State, corrected.Recover(incident.Export, incident.Log, SecondRun).After.State);
     });
 
@@ -149,7 +158,7 @@ public sealed class RestoreRulesTests
         one.IsActive ? one.State == other.State : !other.IsActive;
 
     private static IEnumerable<Incident> ListIncidents(int step, int skew) =>
-        from start in new[] { ModelDatabase.Empty, Active, Active.Change("pause", -900), Active.Change("cancel", -900) }
+        from start in Starts
         from first in ModelDatabase.Changes
         from second in ModelDatabase.Changes
         let changed = start.Change(first, 0)

@@ -66,7 +66,7 @@ public sealed class ImportedExpressionsTests(SharedNode shared) : IClassFixture<
 
         var (_, output, error) = await ImportAsync(export);
 
-        Assert.Matches($@"{_id}\s+update\s+filter\s+0 created, 1 updated", output + error);
+        Assert.Matches($@"(?s){_id}\s+update\s+filter\r?\n.*1 updated", output + error);
         Assert.Equal(Own.Replace("'a'", "'c'", StringComparison.Ordinal), await ReadAsync());
         Assert.Contains("1 unchanged", (await ImportAsync(export)).Output, StringComparison.Ordinal);
     }

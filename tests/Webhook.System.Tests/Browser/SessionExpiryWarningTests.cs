@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Text.Json;
 using Microsoft.AspNetCore.Authentication.Cookies;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -92,8 +94,30 @@ public sealed class SessionExpiryWarningTests(DashboardCluster cluster, Chromium
         await Expect(StaySignedIn).ToBeInViewportAsync(new() { Ratio = 0.9f });
     }
 
+    [Fact]
+    public async Task A_link_of_one_minute_has_a_way_back_and_no_warning_until_its_session_ends_without_an_extension()
+    {
+        const string ReturnUrl = "https://app.example.com/settings?tab=webhooks&team=7";
+        await Customers.CreateAsync("expiring-4", Endpoint.UrlOf("well"));
+        using var response = await Cluster.Nodes[0].Api.PostAsJsonAsync(
+            "/v1/subscriptions/expiring-4/link", new { valid_for = "1m", return_url = ReturnUrl, actor = "<b>ann</b>" });
+        var link = new Uri((await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("link").GetString()!);
+        await Window.OpenPortalAsync(link.PathAndQuery + link.Fragment);
+
+        await Expect(Window.By(AriaRole.Link, "Back to app.example.com")).ToHaveAttributeAsync("href", ReturnUrl);
+        await Window.OpenDialogAsync("Send test");
+        await Customers.ChangedAsync("expiring-4", "test", by: "customer's link (<b>ann</b>)");
+        await Expect(Window.Page.Locator(".session-end")).ToHaveCountAsync(0);
+
+        await ShortenSessionAsync(TimeSpan.FromMinutes(4), expiresLink: true);
+        await Window.SaysAsync("link has expired");
+        await Expect(StaySignedIn).ToHaveCountAsync(0);
+        await Window.AssertAccessibleAsync();
+        await Window.ShootAsync("portal-return", isWhole: false);
+    }
+
     /// <summary>Rewrites the session's cookie as if most of its hour had passed, and reloads the page.</summary>
-    private async Task ShortenSessionAsync(TimeSpan remaining)
+    private async Task ShortenSessionAsync(TimeSpan remaining, bool expiresLink = false)
     {
         var options = Cluster.Nodes[0].Services.GetRequiredService<IOptionsMonitor<CookieAuthenticationOptions>>()
             .Get(Session.SchemeName);
@@ -103,6 +127,12 @@ public sealed class SessionExpiryWarningTests(DashboardCluster cluster, Chromium
         var expiry = Session.ExpiryClaim(DateTimeOffset.UtcNow + remaining);
         session.RemoveClaim(session.FindFirst(expiry.Type));
         session.AddClaim(expiry);
+        if (expiresLink)
+        {
+            session.RemoveClaim(session.FindFirst("link_end"));
+            session.AddClaim(Session.TimeClaim("link_end", DateTimeOffset.UtcNow.AddMinutes(-1)));
+        }
+
         var value = options.TicketDataFormat.Protect(ticket);
         await Window.Page.Context.AddCookiesAsync(
             [new() { Name = cookie.Name, Value = value, Domain = cookie.Domain, Path = cookie.Path }]);

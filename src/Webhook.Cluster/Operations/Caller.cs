@@ -18,6 +18,8 @@ internal sealed record Caller(Via Via, Func<Task<ClaimsPrincipal>> GetUserAsync)
     /// <summary>Called after each of the caller's operations that may have changed something.</summary>
     public Action? OnChange { get; init; }
 
+    public async Task<bool> IsApplicationAsync() => Policies.IsApplication(await GetUserAsync());
+
     public static Caller From(HttpContext context, Via via) => new(via, () => Task.FromResult(context.User));
 
     public static ValueTask<Caller?> BindAsync(HttpContext context) => new(From(context, Via.Api));

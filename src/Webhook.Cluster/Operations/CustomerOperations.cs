@@ -20,20 +20,28 @@ internal sealed class CustomerOperations(
             caller, Operation.CreateLink with { Detail = options?.Actor is { } actor ? $"for {actor}" : null }, target,
             async view => await links.IssueAsync(view, validFor, await NameOfAsync(caller), origin, options), cancellation);
 
+    /// <summary>Creates an invitation. The customer and the name are for the new subscription.</summary>
     public Task<Result<IssuedLink>> InviteAsync(
-        Caller caller, string id, TimeSpan validFor, string origin, PortalOptions? options = null,
-        CancellationToken cancellation = default) =>
+        Caller caller, string id, TimeSpan validFor, string origin, PortalOptions? options = null, string? customer = null,
+        string? name = null, CancellationToken cancellation = default) =>
         runner.RunAsync(
             caller, Operation.CreateLink with { Detail = options?.Actor is { } actor ? $"invitation for {actor}" : "invitation" },
             id, async () =>
             {
-                var invitation = new Invitation(id, await NameOfAsync(caller), Revocations: 0) { Options = options };
-                return await links.InviteAsync(invitation, validFor, origin, cancellation);
+                var invitation = new Invitation(id, await NameOfAsync(caller), Revocations: 0)
+                {
+                    Options = options,
+                    Customer = PortalOptions.TrimOrNull(customer),
+                    Name = PortalOptions.TrimOrNull(name),
+                };
+                return await links.InviteAsync(invitation, validFor, origin, await caller.IsApplicationAsync(), cancellation);
             });
 
     public Task<Result<LinksRevoked>> RevokeLinksAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
-        runner.RunAsync(caller, Operation.RevokeLinks, target, () => links.RevokeAsync(target.Id, cancellation));
+        runner.RunAsync(
+            caller, Operation.RevokeLinks, target,
+            async () => await links.RevokeAsync(target.Id, await caller.IsApplicationAsync(), cancellation));
 
     public Task<Result<VerificationEmailSent>> SendVerificationEmailAsync(Caller caller, OperationTarget target) =>
         RunOnCurrentAsync(caller, Operation.SendVerificationEmail, target, verification.SendEmailAsync);
@@ -85,7 +93,9 @@ internal sealed class CustomerOperations(
         where T : class =>
         runner.RunAsync<T>(caller, operation, target, async () =>
         {
-            var view = await client.AskAsync(new GetSubscription(target.Id), cancellation);
+            // A link is for this view's generation, which keeps its customer.
+            var reply = await client.AskAsync(new GetSubscription(target.Id), cancellation);
+            var view = ApplicationRules.Hide(reply, await caller.IsApplicationAsync());
             if (view.IsRejected)
             {
                 return view.Rejection;

@@ -13,25 +13,28 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation SendEvent = new(null, Policies.SendEvents);
     public static readonly Operation UseCheckpoint = new(null, Policies.SendEvents);
     public static readonly Operation ViewStatus = new(null, Policies.ViewStatus);
+    public static readonly Operation ViewSubscriptions = new(null, Policies.ViewStatusOrApplication);
+    public static readonly Operation ViewEventTypes = new(null, Policies.ViewStatusOrApplication);
     public static readonly Operation ViewEvents = new(null, Policies.ViewOwn);
     public static readonly Operation FindLearner = new(null, Policies.ViewAll);
     public static readonly Operation Preview = new(null, Policies.Operate);
     public static readonly Operation ConfirmState = new(null, Policies.Operate);
 
-    public static readonly Operation Create = new(AuditNames.Create, Policies.Operate) { AllowsCancelled = true };
-    public static readonly Operation AcceptInvitation = Create with { AllowsInvitation = true };
-    public static readonly Operation ChangeSettings = new(AuditNames.ChangeSettings, Policies.ChangeOwn);
+    public static readonly Operation Create = new(AuditNames.Create, Policies.OperateOrApplication) { AllowsCancelled = true };
+    public static readonly Operation AcceptInvitation = Create with { Policy = Policies.Operate, AllowsInvitation = true };
+    public static readonly Operation ChangeSettings = new(AuditNames.ChangeSettings, Policies.ChangeOwnOrApplication);
     public static readonly Operation ChangeOperatorSettings = ChangeSettings with { Policy = Policies.Operate };
-    public static readonly Operation RotateSecret = new(AuditNames.RotateSecret, Policies.ChangeOwn) { Settings = ["secret"] };
+    public static readonly Operation RotateSecret =
+        new(AuditNames.RotateSecret, Policies.ChangeOwnOrApplication) { Settings = ["secret"] };
     public static readonly Operation ExportSecrets = new(AuditNames.ExportSecrets, Policies.Operate);
-    public static readonly Operation Cancel = new(AuditNames.Cancel, Policies.Operate);
+    public static readonly Operation Cancel = new(AuditNames.Cancel, Policies.OperateOrApplication);
     public static readonly Operation Remove = new(AuditNames.RemoveCustomer, Policies.Operate) { AllowsCancelled = true };
     public static readonly Operation Pause = new(AuditNames.Pause, Policies.Operate);
-    public static readonly Operation RetryNow = new(AuditNames.Resume, Policies.Troubleshoot);
+    public static readonly Operation RetryNow = new(AuditNames.Resume, Policies.TroubleshootOrApplication);
     public static readonly Operation EndPause = RetryNow with { Policy = Policies.Operate };
-    public static readonly Operation CustomerPause = new(AuditNames.CustomerPause, Policies.ChangeOwn);
+    public static readonly Operation CustomerPause = new(AuditNames.CustomerPause, Policies.ChangeOwnOrApplication);
     public static readonly Operation CustomerResume = CustomerPause with { Name = AuditNames.CustomerResume };
-    public static readonly Operation Test = new("test", Policies.Troubleshoot);
+    public static readonly Operation Test = new("test", Policies.TroubleshootOrApplication);
     public static readonly Operation Check = new("check", Policies.Troubleshoot);
     public static readonly Operation Replay = new("replay", Policies.Troubleshoot);
     public static readonly Operation ContinueReplay = Replay with { Name = "replay continued" };
@@ -39,8 +42,9 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation Drop = new("drop", Policies.Operate) { AllowsCancelled = true };
     public static readonly Operation ResolveRejections = new("resolve rejections", Policies.Operate);
 
-    public static readonly Operation CreateLink = new("new link", Policies.Operate);
-    public static readonly Operation RevokeLinks = new(AuditNames.RevokeLinks, Policies.Operate) { AllowsCancelled = true };
+    public static readonly Operation CreateLink = new("new link", Policies.OperateOrApplication);
+    public static readonly Operation RevokeLinks =
+        new(AuditNames.RevokeLinks, Policies.OperateOrApplication) { AllowsCancelled = true };
     public static readonly Operation SendVerificationEmail = new("send verification email", Policies.ChangeOwn);
     public static readonly Operation VerifyContact = new(AuditNames.VerifyContact, Policies.Operate);
     public static readonly Operation ConfirmContact = VerifyContact with { Policy = Policies.ChangeOwn, AllowsCancelled = true };

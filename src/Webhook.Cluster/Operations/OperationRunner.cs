@@ -10,7 +10,7 @@ namespace Webhook.Cluster.Operations;
 
 /// <summary>Checks the permission for an operation, runs it, and writes its audit entry.</summary>
 internal sealed class OperationRunner(
-    SubscriptionClient client, IAuthorizationService authorizer, AuditWriter audit, ILoggerFactory logs)
+    SubscriptionClient client, IAuthorizationService authorizer, AuditWriter audit, DeliveryPolicy policy, ILoggerFactory logs)
 {
     public static readonly CommandRejected NotAllowed = new(
         CommandError.Conflict, null, "Your session has ended or lacks permission. Sign in again.");
@@ -58,6 +58,12 @@ internal sealed class OperationRunner(
             return PortalUnavailable;
         }
 
+        // compat: 0.22. An older owner could not read an application's commands, and no subscription has a customer yet.
+        if (refusal is null && Policies.IsApplication(user) && policy.HasOlderMember())
+        {
+            return CustomerRules.UpgradeIncomplete;
+        }
+
         var outcome = Stopped;
         try
         {
@@ -66,6 +72,12 @@ internal sealed class OperationRunner(
                 : await work();
             operation = result.IsRejected || describe is null ? operation : describe(result.Value);
             outcome = result.Rejection?.Reason.ToString() ?? (operation.ChangedNothing ? Unchanged : Done);
+            if (result.Rejection is { ErrorKind: not ErrorKind.Other } rejection && Policies.IsApplication(user))
+            {
+                // The application shows the error to a customer, who cannot act on the hint for operators.
+                return rejection with { ErrorKind = ErrorKind.Other };
+            }
+
             return refusal is null && result.Rejection == NotVisible && Policies.CanViewAll(user) ? CreatedAgain : result;
         }
         finally
@@ -150,8 +162,8 @@ internal sealed class OperationRunner(
         }
 
         // Helpdesk staff who have also opened a portal link are accountable for what their own role allows.
-        var isCustomer = CustomerSession.IsCustomer(user, id)
-            && !(operation.Policy == Policies.Troubleshoot && user.IsInRole(nameof(ApiRole.Helpdesk)));
+        var isTroubleshooting = operation.Policy is Policies.Troubleshoot or Policies.TroubleshootOrApplication;
+        var isCustomer = CustomerSession.IsCustomer(user, id) && !(isTroubleshooting && user.IsInRole(nameof(ApiRole.Helpdesk)));
         var key = (isCustomer ? CustomerSession.GetKeyName(user, id) : user.Identity?.Name) ?? "";
         var options = isCustomer ? CustomerSession.GetOptions(user, id) : null;
         var actor = (caller.Invitation is { } used ? used.Options : options)?.Actor;

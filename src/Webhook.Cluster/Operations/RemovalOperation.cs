@@ -48,7 +48,7 @@ internal sealed class RemovalOperation(OperationRunner runner, SubscriptionClien
                 return Unfinished;
             }
 
-            var revoked = await links.RevokeAsync(target.Id, CancellationToken.None);
+            var revoked = await links.RevokeAsync(target.Id, byApplication: false, CancellationToken.None);
             if (deleted.IsRejected)
             {
                 return StillDeleting;

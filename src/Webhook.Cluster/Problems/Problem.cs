@@ -37,6 +37,7 @@ internal static class Problem
         rejected.Reason switch
         {
             CommandError.NotFound => StatusCodes.Status404NotFound,
+            CommandError.Forbidden => StatusCodes.Status403Forbidden,
             CommandError.Invalid => StatusCodes.Status422UnprocessableEntity,
             CommandError.Conflict => StatusCodes.Status409Conflict,
             CommandError.Exists => StatusCodes.Status412PreconditionFailed,

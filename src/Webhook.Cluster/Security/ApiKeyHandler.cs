@@ -83,6 +83,7 @@ internal sealed class ApiKeyHandler(
         user.IsInRole(nameof(ApiRole.Sender)) ? "can only send events"
         : user.IsInRole(nameof(ApiRole.Reader)) ? "is read-only and cannot access learners' data"
         : user.IsInRole(nameof(ApiRole.Helpdesk)) ? "can only read, test, check, retry and replay"
+        : Policies.IsApplication(user) ? "can only manage subscriptions on their customers' behalf"
         : "is read-only";
 
     private static AuthenticateResult Success(string name, ApiRole role) =>

@@ -17,6 +17,9 @@ public enum ApiRole
 
     /// <summary>Has full access.</summary>
     Operator,
+
+    /// <summary>For the platform's web servers: can manage the subscriptions that have a customer, as a customer would.</summary>
+    Application,
 }
 
 /// <summary>An entry of <c>Webhook:ApiKeys</c>.</summary>
@@ -88,7 +91,7 @@ internal static class ApiKeyRules
 
         if (key.Role is null)
         {
-            yield return $"{path}:Role is missing. Use sender, reader, support, helpdesk or operator.";
+            yield return $"{path}:Role is missing. Use sender, reader, support, helpdesk, application or operator.";
         }
 
         switch (string.IsNullOrEmpty(key.Key), string.IsNullOrEmpty(key.KeyHash))

@@ -45,6 +45,9 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     /// <summary>A separate purpose for invitations, so that no node can mistake an invitation for a portal link.</summary>
     private const string InvitationPurpose = "Webhook.Subscriptions.Invitation";
 
+    /// <summary>For invitations with settings, which version 0.22.0 would accept without saving those.</summary>
+    private const string SettingsInvitationPurpose = "Webhook.Subscriptions.InvitationWithSettings";
+
     /// <summary>Keeps tokens and cookies short. Their JSON is encrypted, so it needs no escapes for HTML.</summary>
     internal static readonly JsonSerializerOptions CompactJson = new()
     {
@@ -59,6 +62,9 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
 
     private readonly ITimeLimitedDataProtector _invitationProtector =
         keys.CreateProtector(InvitationPurpose).ToTimeLimitedDataProtector();
+
+    private readonly ITimeLimitedDataProtector _settingsInvitationProtector =
+        keys.CreateProtector(SettingsInvitationPurpose).ToTimeLimitedDataProtector();
 
     [GeneratedRegex("[A-Za-z0-9_-]+")]
     private static partial Regex Token { get; }
@@ -80,11 +86,12 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     /// <summary>Creates the token of an invitation link.</summary>
     /// <exception cref="CryptographicException">The key ring cannot be read.</exception>
     public string EncryptInvitation(Invitation invitation, DateTimeOffset until) =>
-        _invitationProtector.Protect(JsonSerializer.Serialize(invitation, CompactJson), until);
+        (invitation is { Customer: null, Name: null } ? _invitationProtector : _settingsInvitationProtector)
+            .Protect(JsonSerializer.Serialize(invitation, CompactJson), until);
 
     /// <summary>Decrypts an invitation's token. Returns null if the token is expired, tampered with or malformed.</summary>
     public (Invitation Invitation, DateTimeOffset Until)? DecryptInvitation(string pasted) =>
-        Decrypt<Invitation>(pasted, _invitationProtector);
+        Decrypt<Invitation>(pasted, _invitationProtector) ?? Decrypt<Invitation>(pasted, _settingsInvitationProtector);
 
     /// <summary>
     /// Returns a hash that identifies the subscription's contact address without revealing it; null if there is no contact.
@@ -160,6 +167,21 @@ public sealed record Invitation(
     /// <summary>How long the customer's portal link lasts after acceptance. Null in older invitations.</summary>
     [JsonPropertyName("ValidFor")]
     public TimeSpan? ValidFor { get; init; }
+
+    /// <summary>The new subscription's customer, which the invitation's holder cannot choose.</summary>
+    [JsonPropertyName("Customer")]
+    public string? Customer { get; init; }
+
+    /// <summary>The new subscription's name.</summary>
+    [JsonPropertyName("Name")]
+    public string? Name { get; init; }
+
+    /// <summary>The settings that the invitation gives to the new subscription.</summary>
+    internal SettingsChange Settings => SettingsChange.None with
+    {
+        Customer = new Optional<string>(Customer is not null, Customer),
+        Name = new Optional<string>(Name is not null, Name),
+    };
 
     /// <summary>Applies to the acceptance, and to the portal link that follows it.</summary>
     [JsonPropertyName("Options")]

@@ -30,6 +30,14 @@ internal static class Policies
     /// <summary>The policy for tests, checks, retries and replays. Allows helpdesk, operators and the customer.</summary>
     public const string Troubleshoot = nameof(Troubleshoot);
 
+    // Only these policies admit the role application. Whatever uses one must limit that role by ApplicationRules.
+    public const string ViewStatusOrApplication = nameof(ViewStatusOrApplication);
+    public const string OperateOrApplication = nameof(OperateOrApplication);
+    public const string ChangeOwnOrApplication = nameof(ChangeOwnOrApplication);
+    public const string TroubleshootOrApplication = nameof(TroubleshootOrApplication);
+
+    private const string Application = nameof(ApiRole.Application);
+
     private static readonly string[] TroubleshooterRoles = [nameof(ApiRole.Helpdesk), nameof(ApiRole.Operator)];
 
     private static readonly string[] ViewerRoles = [nameof(ApiRole.Support), .. TroubleshooterRoles];
@@ -39,16 +47,24 @@ internal static class Policies
         .AddPolicy(ViewStatus, p => p.RequireAssertion(CanViewStatus))
         .AddPolicy(ViewAll, p => p.RequireRole(ViewerRoles))
         .AddPolicy(Operate, p => p.RequireRole(nameof(ApiRole.Operator)))
-        .AddPolicy(ViewOwn, p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement(ViewerRoles)))
-        .AddPolicy(
-            Troubleshoot,
-            p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement(TroubleshooterRoles)))
-        .AddPolicy(
-            ChangeOwn,
-            p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement([nameof(ApiRole.Operator)])));
+        .AddPolicy(ViewOwn, CustomerOr(ViewerRoles))
+        .AddPolicy(Troubleshoot, CustomerOr(TroubleshooterRoles))
+        .AddPolicy(ChangeOwn, CustomerOr(nameof(ApiRole.Operator)))
+        .AddPolicy(ViewStatusOrApplication, p => p.RequireAssertion(c => CanViewStatus(c) || IsApplication(c.User)))
+        .AddPolicy(OperateOrApplication, p => p.RequireRole(nameof(ApiRole.Operator), Application))
+        .AddPolicy(ChangeOwnOrApplication, CustomerOr(nameof(ApiRole.Operator), Application))
+        .AddPolicy(TroubleshootOrApplication, CustomerOr([.. TroubleshooterRoles, Application]));
 
     /// <summary>Whether <paramref name="user"/> may view learners' data in all subscriptions.</summary>
     public static bool CanViewAll(ClaimsPrincipal user) => Array.Exists(ViewerRoles, user.IsInRole);
+
+    public static bool IsApplication(ClaimsPrincipal user) => user.IsInRole(Application);
+
+    /// <summary>Whether the role may sign in to the dashboard, which shows learners' data.</summary>
+    public static bool CanSignIn(ApiRole role) => ViewerRoles.Contains(role.ToString());
+
+    private static Action<AuthorizationPolicyBuilder> CustomerOr(params string[] roles) =>
+        policy => policy.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement(roles));
 
     private static bool CanViewStatus(AuthorizationHandlerContext context) =>
         context.User.IsInRole(nameof(ApiRole.Operator))

@@ -54,7 +54,7 @@ public sealed record PortalOptions(
             : (Create(parsed.AbsoluteUri, name), null);
     }
 
-    private static string? TrimOrNull(string? text) =>
+    internal static string? TrimOrNull(string? text) =>
         InvisibleCharacters.Trim(text ?? "") is { Length: > 0 } trimmed ? trimmed : null;
 
     private static bool IsControlOrLineBreak(char character) => char.IsControl(character) || character is '\u2028' or '\u2029';

@@ -28,7 +28,8 @@ internal sealed class SetupCookie(IDataProtectionProvider keys, SecureCookies se
     public void Start(HttpContext context, string? token, Invitation invitation)
     {
         var secret = Find(context, token)?.Secret ?? WebhookSignature.GenerateSecret();
-        var setup = new InvitationSetup(Hash(token), invitation, secret, clock.GetUtcNow());
+        // Only the token creates a subscription, so the cookie needs no room for its settings.
+        var setup = new InvitationSetup(Hash(token), invitation with { Customer = null, Name = null }, secret, clock.GetUtcNow());
         var setups = Read(context).Where(other => other.Token != setup.Token).Append(setup).TakeLast(MaxSetups).ToList();
         while (setups.Count > 1 && Encrypt(setups).Length > SessionCookie.MaxLength)
         {
@@ -77,7 +78,7 @@ internal sealed class SetupCookie(IDataProtectionProvider keys, SecureCookies se
 
 /// <summary>One browser's use of an invitation.</summary>
 /// <param name="Token">A hash of the invitation's token.</param>
-/// <param name="Invitation">The token's contents.</param>
+/// <param name="Invitation">The token's contents, without the new subscription's settings.</param>
 /// <param name="Secret">The signing secret that the subscription gets if this browser creates it.</param>
 /// <param name="StartedAt">When the form was last opened or submitted before the subscription existed.</param>
 internal sealed record InvitationSetup(string Token, Invitation Invitation, string Secret, DateTimeOffset StartedAt)

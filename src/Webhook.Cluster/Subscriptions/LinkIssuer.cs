@@ -44,7 +44,7 @@ public sealed class LinkIssuer(
     /// to <paramref name="invitation"/>.
     /// </summary>
     public async Task<Result<IssuedLink>> InviteAsync(
-        Invitation invitation, TimeSpan validFor, string requestOrigin, CancellationToken cancellation)
+        Invitation invitation, TimeSpan validFor, string requestOrigin, bool byApplication, CancellationToken cancellation)
     {
         var id = invitation.SubscriptionId;
         if (Ids.CheckSubscriptionId(id) is { } error)
@@ -52,9 +52,18 @@ public sealed class LinkIssuer(
             return new CommandRejected(CommandError.Invalid, "id", error);
         }
 
-        if (CheckVersions(invitation.Options) is { } upgrading)
+        if (byApplication && invitation.Customer is null)
         {
-            return upgrading;
+            return ApplicationRules.CustomerRequired;
+        }
+
+        var rejection = CustomerRules.CheckCustomer(invitation.Customer)
+            ?? CustomerRules.CheckName(invitation.Name)
+            ?? CustomerRules.CheckVersions(policy, invitation.Settings)
+            ?? CheckVersions(invitation.Options);
+        if (rejection is not null)
+        {
+            return rejection;
         }
 
         return await client.AskAsync(new GetSubscription(id), cancellation) switch
@@ -67,6 +76,7 @@ public sealed class LinkIssuer(
                         invitation with { Revocations = await ReadRevocationsAsync(id), ValidFor = validFor }, until);
                 }),
             { Rejection: { } rejected } => rejected,
+            _ when byApplication => ApplicationRules.IdTaken,
             { Value.Phase: Phase.Cancelled } => new CommandRejected(
                 CommandError.Conflict, null,
                 "This id belongs to a cancelled subscription, and invitations are only for new ids. Reactivate the subscription, "
@@ -80,7 +90,7 @@ public sealed class LinkIssuer(
     /// <summary>
     /// Revokes all existing links, invitations and their sessions: immediately on this node, and within seconds on other nodes.
     /// </summary>
-    public async Task<Result<LinksRevoked>> RevokeAsync(string id, CancellationToken cancellation)
+    public async Task<Result<LinksRevoked>> RevokeAsync(string id, bool byApplication, CancellationToken cancellation)
     {
         var reply = await client.AskAsync(new GetSubscription(id), cancellation);
         try
@@ -88,9 +98,9 @@ public sealed class LinkIssuer(
             var isInvited = reply.Rejection is { Reason: CommandError.NotFound }
                 && Ids.CheckSubscriptionId(id) is null
                 && await revocations.WasInvitedAsync(id, cancellation);
-            if (reply.IsRejected && !isInvited)
+            if (!isInvited && ApplicationRules.Hide(reply, byApplication).Rejection is { } rejection)
             {
-                return reply.Rejection;
+                return rejection;
             }
 
             await revocations.RevokeAsync(id, cancellation);

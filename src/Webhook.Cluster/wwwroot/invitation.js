@@ -164,7 +164,7 @@ post('open').then(step => {
   } else if (step?.created) {
     location.replace(new URL(portalOf(step), document.baseURI));
   } else if (step) {
-    show('subscription', step.subscription);
+    show('subscription', step.name ?? step.subscription);
     form.hidden = false;
   }
 });

@@ -151,4 +151,7 @@ public enum CommandError
 
     /// <summary>The command was sent too often.</summary>
     RateLimited,
+
+    /// <summary>The caller's role does not allow one of the command's fields.</summary>
+    Forbidden,
 }

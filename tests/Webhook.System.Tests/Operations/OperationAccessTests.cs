@@ -82,8 +82,8 @@ public sealed class OperationAccessTests : IAsyncLifetime
         Add("customer support helpdesk operator", (c, s) => events.ListReplaysAsync(c, s, default));
         Add("customer support helpdesk operator", (c, s) => events.OpenStatementAsync(c, s, since, until, default));
 
-        Add("customer helpdesk operator", (c, s) => subscriptions.ResumeAsync(c, s));
-        Add("customer helpdesk operator", (c, s) => subscriptions.TestAsync(c, s));
+        Add("customer helpdesk application operator", (c, s) => subscriptions.ResumeAsync(c, s));
+        Add("customer helpdesk application operator", (c, s) => subscriptions.TestAsync(c, s));
         Add("customer helpdesk operator", (c, s) => subscriptions.CheckAsync(c, s));
         Add("customer helpdesk operator", (c, s) => events.ReplayAsync(c, s, ["event-1"]));
         Add("customer helpdesk operator", (c, s) => events.ReplayParkedAsync(c, s));
@@ -92,10 +92,10 @@ public sealed class OperationAccessTests : IAsyncLifetime
         Add("customer helpdesk operator", (c, s) => events.ReplayBetweenAsync(c, s, new(since, until)));
         Add("customer helpdesk operator", (c, s) => events.CountBetweenAsync(c, s, new(since, until), default));
 
-        Add("customer operator", (c, s) => subscriptions.PutAsync(c, s, change));
-        Add("customer operator", (c, s) => subscriptions.RotateSecretAsync(c, s));
-        Add("customer operator", (c, s) => subscriptions.BeginCustomerPauseAsync(c, s));
-        Add("customer operator", (c, s) => subscriptions.EndCustomerPauseAsync(c, s));
+        Add("customer application operator", (c, s) => subscriptions.PutAsync(c, s, change));
+        Add("customer application operator", (c, s) => subscriptions.RotateSecretAsync(c, s));
+        Add("customer application operator", (c, s) => subscriptions.BeginCustomerPauseAsync(c, s));
+        Add("customer application operator", (c, s) => subscriptions.EndCustomerPauseAsync(c, s));
         Add("customer operator", (c, s) => customers.SendVerificationEmailAsync(c, s));
         Add("customer operator", (c, s) => customers.ConfirmContactAsync(c, s, default));
 
@@ -103,23 +103,25 @@ public sealed class OperationAccessTests : IAsyncLifetime
 
         Add("support helpdesk operator", (c, _) => cluster.FindLearnerAsync(c, new(new(null, "1")), null, default));
 
-        Add("operator", (c, s) => subscriptions.PutAsync(c, s.Id, change));
-        Add("operator", (c, s) => subscriptions.PutAsync(c, s, change, onlyNew: true));
+        Add("application operator", (c, s) => subscriptions.PutAsync(c, s.Id, change));
+        Add("application operator", (c, s) => subscriptions.PutAsync(c, s, change, onlyNew: true));
         Add("operator", (c, s) => subscriptions.PutAsync(c, s, change with { MaxInFlight = 2 }));
         Add("operator", (c, s) => subscriptions.PutAsync(c, s, change with { Pause = true }));
         Add("operator", (c, s) => subscriptions.PutAsync(c, s, change with { SigningSecret = new Secret("chosen") }));
         Add("operator", (c, s) => subscriptions.PutAsync(c, s, change with { EncryptedSecrets = secrets }));
+        Add("operator", (c, s) => subscriptions.PutAsync(c, s, change with { KeepCredentials = true }));
+        Add("operator", (c, s) => subscriptions.PutAsync(c, s.Id, change, discard: false));
         Add("operator", (c, _) => subscriptions.ExportWithSecretsAsync(c, "", default));
         Add("operator", (c, s) => subscriptions.PauseAsync(c, s));
-        Add("operator", (c, s) => subscriptions.CancelAsync(c, s));
+        Add("application operator", (c, s) => subscriptions.CancelAsync(c, s));
         Add("operator", (c, s) => Get<RemovalOperation>().RunAsync(c, s));
         Add("operator", (c, s) => events.PreviewAsync(c, s.Id, "user", null, default));
         Add("operator", (c, s) => events.DropAsync(c, s.Id, "event-1", default));
         Add("operator", (c, s) => events.DropManyAsync(c, s.Id, ["event-1"], onlyIfParked: false, default));
         Add("operator", (c, s) => events.DropParkedAsync(c, s, null));
-        Add("operator", (c, s) => customers.CreateLinkAsync(c, s, TimeSpan.FromDays(1), Origin));
-        Add("operator", (c, s) => customers.InviteAsync(c, s.Id, TimeSpan.FromDays(1), Origin));
-        Add("operator", (c, s) => customers.RevokeLinksAsync(c, s.Id));
+        Add("application operator", (c, s) => customers.CreateLinkAsync(c, s, TimeSpan.FromDays(1), Origin));
+        Add("application operator", (c, s) => customers.InviteAsync(c, s.Id, TimeSpan.FromDays(1), Origin));
+        Add("application operator", (c, s) => customers.RevokeLinksAsync(c, s.Id));
         Add("operator", (c, s) => customers.VerifyContactAsync(c, s, Contact, force: false));
         Add("operator", (c, s) => cluster.EraseLearnerAsync(c, new(null, "1"), s.Id, null, isDryRun: true, default));
         Add("operator", (c, s) => cluster.EraseLearnerAsync(c, new(null, "1"), s.Id, null, isDryRun: false, default));
@@ -161,6 +163,7 @@ public sealed class OperationAccessTests : IAsyncLifetime
             ("reader", Staff(ApiRole.Reader)),
             ("support", Staff(ApiRole.Support)),
             ("helpdesk", Staff(ApiRole.Helpdesk)),
+            ("application", Staff(ApiRole.Application)),
             ("operator", Staff(ApiRole.Operator)),
         ];
 
@@ -168,7 +171,8 @@ public sealed class OperationAccessTests : IAsyncLifetime
         foreach (var (name, caller) in sessions)
         {
             var rejection = await row.RunAsync(caller, view);
-            if (rejection != OperationRunner.NotAllowed && rejection != OperationRunner.NotVisible)
+            if (rejection != OperationRunner.NotAllowed && rejection != OperationRunner.NotVisible
+                && rejection?.Reason != CommandError.Forbidden)
             {
                 admitted.Add(name);
             }

@@ -1,8 +1,10 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.StaticAssets;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Security;
 
@@ -12,7 +14,8 @@ public sealed class RouteAccessTests : IAsyncLifetime
 {
     private const string Id = "customer";
 
-    private static readonly string[] Roles = ["sender", "reader", "support", "helpdesk", "operator"];
+    private static readonly string[] Roles =
+        [.. Enum.GetValues<ApiRole>().OrderBy(role => role == ApiRole.Operator).Select(role => $"{role}".ToLowerInvariant())];
 
     private static readonly (string Route, string Keys)[] Api =
     [
@@ -21,14 +24,14 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/subscriptions/{id}/typed-events", "sender operator"),
         ("GET /v1/outboxes/{id}/checkpoint", "sender operator"),
         ("PUT /v1/outboxes/{id}/checkpoint", "sender operator"),
-        ("GET /v1/event-types", "reader support helpdesk operator"),
+        ("GET /v1/event-types", "reader support helpdesk application operator"),
         ("GET /v1/audit", "reader support helpdesk operator"),
         ("GET /v1/cluster", "reader support helpdesk operator"),
         ("GET /v1/cluster/losses", "reader support helpdesk operator"),
         ("GET /v1/outboxes", "reader support helpdesk operator"),
-        ("GET /v1/subscriptions", "reader support helpdesk operator"),
-        ("GET /v1/subscriptions/{id}", "reader support helpdesk operator"),
-        ("GET /v1/subscriptions/{id}/attempts", "reader support helpdesk operator"),
+        ("GET /v1/subscriptions", "reader support helpdesk application operator"),
+        ("GET /v1/subscriptions/{id}", "reader support helpdesk application operator"),
+        ("GET /v1/subscriptions/{id}/attempts", "reader support helpdesk application operator"),
         ("GET /v1/subscriptions/{id}/contact", "reader support helpdesk operator"),
         ("GET /v1/subscriptions/{id}/rejections", "reader support helpdesk operator"),
         ("GET /metrics", "reader support helpdesk operator"),
@@ -42,8 +45,8 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/subscriptions/{id}/replay", "helpdesk operator"),
         ("POST /v1/subscriptions/{id}/replays/{replayId}/continue", "helpdesk operator"),
         ("DELETE /v1/subscriptions/{id}/replays/{replayId}", "helpdesk operator"),
-        ("POST /v1/subscriptions/{id}/resume", "helpdesk operator"),
-        ("POST /v1/subscriptions/{id}/test", "helpdesk operator"),
+        ("POST /v1/subscriptions/{id}/resume", "helpdesk application operator"),
+        ("POST /v1/subscriptions/{id}/test", "helpdesk application operator"),
         ("GET /v1/export", "operator"),
         ("POST /v1/export/secrets", "operator"),
         ("POST /v1/cluster/down", "operator"),
@@ -52,25 +55,25 @@ public sealed class RouteAccessTests : IAsyncLifetime
         ("POST /v1/mail/test", "operator"),
         ("POST /v1/outboxes/{id}/retire", "operator"),
         ("POST /v1/rejections/resolve", "operator"),
-        ("PUT /v1/subscriptions/{id}", "operator"),
+        ("PUT /v1/subscriptions/{id}", "application operator"),
         ("POST /v1/subscriptions/{id}/check-export", "operator"),
         ("POST /v1/subscriptions/{id}/confirm", "operator"),
         ("POST /v1/subscriptions/{id}/contact/verify", "operator"),
-        ("POST /v1/subscriptions/{id}/customer-pause", "operator"),
-        ("DELETE /v1/subscriptions/{id}/customer-pause", "operator"),
+        ("POST /v1/subscriptions/{id}/customer-pause", "application operator"),
+        ("DELETE /v1/subscriptions/{id}/customer-pause", "application operator"),
         ("POST /v1/subscriptions/{id}/drop", "operator"),
         ("POST /v1/subscriptions/{id}/dry-run", "operator"),
-        ("POST /v1/subscriptions/{id}/link", "operator"),
+        ("POST /v1/subscriptions/{id}/link", "application operator"),
         ("POST /v1/subscriptions/{id}/pause", "operator"),
         ("POST /v1/subscriptions/{id}/remove", "operator"),
         ("POST /v1/subscriptions/{id}/preview", "operator"),
         ("POST /v1/subscriptions/{id}/rejections/resolve", "operator"),
-        ("POST /v1/subscriptions/{id}/secret", "operator"),
-        ("POST /v1/subscriptions/{id}/secret/keep-previous", "operator"),
+        ("POST /v1/subscriptions/{id}/secret", "application operator"),
+        ("POST /v1/subscriptions/{id}/secret/keep-previous", "application operator"),
         ("POST /v1/subscriptions/{id}/validate", "operator"),
-        ("DELETE /v1/subscriptions/{id}", "operator"),
+        ("DELETE /v1/subscriptions/{id}", "application operator"),
         ("DELETE /v1/subscriptions/{id}/events/{eventId}", "operator"),
-        ("DELETE /v1/subscriptions/{id}/links", "operator"),
+        ("DELETE /v1/subscriptions/{id}/links", "application operator"),
     ];
 
     private static readonly (string Route, string Sessions)[] Pages =
@@ -159,6 +162,47 @@ public sealed class RouteAccessTests : IAsyncLifetime
             .. expected.Except(admitted).Select(call => $"{call} was not admitted"),
         ];
         Assert.True(faults.Length == 0, string.Join('\n', faults));
+    }
+
+    [Theory]
+    [InlineData("active")]
+    [InlineData("paused")]
+    [InlineData("cancelled")]
+    public async Task On_every_route_an_application_finds_a_subscription_without_a_customer_missing_and_leaves_it_unchanged(
+        string state)
+    {
+        var path = $"/v1/subscriptions/{Id}";
+        await _node.CreateAsync(Id, _endpoint.Url);
+        if (state != "active")
+        {
+            await (state == "paused" ? _node.OkAsync(HttpMethod.Post, $"{path}/pause") : _node.OkAsync(HttpMethod.Delete, path));
+        }
+
+        var before = await ReadStateAsync();
+        var application = AddCaller("application key").Http;
+        application.DefaultRequestHeaders.Authorization = new("Bearer", KeyFor("application"));
+
+        foreach (var route in ListRoutes().Where(route => route.Contains(" /v1/subscriptions/{id}", StringComparison.Ordinal)))
+        {
+            var unknown = await CallAsync(route, "unknown");
+            Assert.Matches("^4", unknown);
+            Assert.Equal($"{route} {unknown}", $"{route} {await CallAsync(route, Id)}");
+        }
+
+        Assert.Equal(before, await ReadStateAsync());
+        Assert.Empty(_endpoint.All);
+
+        async Task<string> ReadStateAsync() => $"{await _node.GetAsync(path)} {await _node.GetAsync("/v1/audit")}";
+
+        async Task<string> CallAsync(string route, string id)
+        {
+            var parts = route.Split(' ');
+            using var request = new HttpRequestMessage(new HttpMethod(parts[0]), Regex.Replace(parts[1], "{.*?}", id));
+            request.Content = parts[0] == "PUT" ? JsonContent.Create(new { callback_url = _endpoint.UrlOf("other") }) : null;
+            using var response = await application.SendAsync(request);
+            var body = Regex.Replace(await response.Content.ReadAsStringAsync(), "\"trace_id\":\".*?\"", "");
+            return $"{(int)response.StatusCode} {body}";
+        }
     }
 
     private static string KeyFor(string role) => $"{role}-key-of-this-test";

@@ -97,6 +97,22 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
         Assert.Equal(expected, new CustomerLinks(ring).DecryptInvitation(token)?.Invitation);
     }
 
+    [Theory]
+    [InlineData(null, null, true)]
+    [InlineData("acme", null, false)]
+    [InlineData(null, "HR", false)]
+    public void The_previous_release_opens_an_invitation_only_if_it_would_lose_no_setting(
+        string? customer, string? name, bool opens)
+    {
+        var ring = new EphemeralDataProtectionProvider();
+        var invitation = new Invitation("customer-1", "ops", 0) { Customer = customer, Name = name, Options = new(Actor: "ann") };
+        var token = new CustomerLinks(ring).EncryptInvitation(invitation, DateTimeOffset.UtcNow.AddDays(1));
+        var released = ring.CreateProtector("Webhook.Subscriptions.Invitation").ToTimeLimitedDataProtector();
+
+        Assert.Equal(opens, Record.Exception(() => released.Unprotect(token)) is null);
+        Assert.Equal(invitation, new CustomerLinks(ring).DecryptInvitation(token)?.Invitation);
+    }
+
     [Fact]
     public async Task Revocation_affects_only_existing_links()
     {

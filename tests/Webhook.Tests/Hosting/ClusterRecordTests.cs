@@ -141,6 +141,24 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void An_applications_commands_keep_their_role_in_manifests_that_an_older_owner_cannot_read()
+    {
+        ManagementCommand[] commands =
+        [
+            new PutSubscription(Id, SettingsChange.None, Discard: null), new CreateSubscription(Id, SettingsChange.None, null),
+            new CancelSubscription(Id), new ResumeSubscription(Id), new SendTest(Id), new BeginCustomerPause(Id),
+            new EndCustomerPause(Id),
+        ];
+        commands = [.. commands.Select(command => command with { ByApplication = true })];
+        var table = ClusterRecords.Table;
+
+        Assert.Equal(["cp8", "cn7", "cc2", "cr2", "ct2", "cb1", "cu1"], commands.Select(table.ManifestOf));
+        Assert.All(commands, command => GoldenFile.Check(table, "cluster", command, "application"));
+        var received = commands.Select(command => table.Read(table.Write(command), table.ManifestOf(command)));
+        Assert.All(received.Cast<ManagementCommand>(), command => Assert.True(command.ByApplication));
+    }
+
+    [Fact]
     public void An_erasure_with_mentions_has_its_own_manifest()
     {
         var learner = new LearnerKey("ann@example.com", null) { WithMentions = true };

@@ -136,9 +136,11 @@ public sealed class PortalOptionsTests : IClassFixture<KeyedNode>
         var (view, day, options) = (await ReadAsync(), TimeSpan.FromDays(1), new PortalOptions(Actor: "ann"));
 
         var link = await issuer.IssueAsync(view, day, "ops", "", options);
-        var invitation = await issuer.InviteAsync(new Invitation($"{_id}-2", "ops", 0) { Options = options }, day, "", default);
+        var blank = new Invitation($"{_id}-2", "ops", 0);
+        var invitation = await issuer.InviteAsync(blank with { Options = options }, day, "", byApplication: false, default);
+        var named = await issuer.InviteAsync(blank with { Customer = "acme" }, day, "", byApplication: false, default);
 
-        Assert.All([link, invitation], reply => Assert.Equal(CommandError.Conflict, reply.Rejection?.Reason));
+        Assert.All([link, invitation, named], reply => Assert.Equal(CommandError.Conflict, reply.Rejection?.Reason));
         Assert.False((await issuer.IssueAsync(view, day, "ops", "")).IsRejected);
     }
 

@@ -22,6 +22,7 @@ public sealed class SessionRenewalTests
     [Theory]
     [InlineData(ApiRole.Reader)]
     [InlineData(ApiRole.Sender)]
+    [InlineData(ApiRole.Application)]
     public void Session_ends_when_its_key_can_no_longer_use_the_dashboard(ApiRole role)
     {
         var session = Session.Create(CreateKeys(ApiRole.Operator).Find(Key)!, DateTimeOffset.UnixEpoch);

@@ -9,7 +9,7 @@ internal static class EventTypeEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/event-types", List)
-            .WithName("ListEventTypes").Requires(Operation.ViewStatus).WithSummary("List the event types")
+            .WithName("ListEventTypes").Requires(Operation.ViewEventTypes).WithSummary("List the event types")
             .WithDescription(
                 "Returns lessons, and the types in this node's folder `EventTypesPath`. Senders and subscriptions can also use "
                     + "types that are not listed.")

@@ -17,7 +17,8 @@ internal static class LinkEndpoint
     private const string Field = "valid_for";
     private const string InviteField = "invite";
 
-    private static readonly string[] TextFields = [PortalOptions.ReturnUrlField, PortalOptions.ActorField];
+    private static readonly string[] InvitationFields = [CustomerRules.CustomerField, CustomerRules.NameField];
+    private static readonly string[] TextFields = [PortalOptions.ReturnUrlField, PortalOptions.ActorField, .. InvitationFields];
 
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -42,14 +43,14 @@ internal static class LinkEndpoint
     private static async Task<IResult> CreateAsync(string id, HttpContext context, Caller caller, CustomerOperations customers)
     {
         var (request, problem) = await ReadAsync(context);
-        if (request is not var (validFor, isInvitation, options))
+        if (request is not var (validFor, isInvitation, options, customer, name))
         {
             return problem!;
         }
 
         var origin = UriHelper.BuildAbsolute(context.Request.Scheme, context.Request.Host, context.Request.PathBase);
         var reply = isInvitation
-            ? await customers.InviteAsync(caller, id, validFor, origin, options, context.RequestAborted)
+            ? await customers.InviteAsync(caller, id, validFor, origin, options, customer, name, context.RequestAborted)
             : await customers.CreateLinkAsync(caller, id, validFor, origin, options, context.RequestAborted);
         return ApiResults.From(reply, issued => Results.Ok(new LinkView(issued.Link, issued.ValidUntil)));
     }
@@ -87,13 +88,20 @@ internal static class LinkEndpoint
             texts[field] = text;
         }
 
+        if (!isInvitation && Array.Find(InvitationFields, field => !string.IsNullOrWhiteSpace(texts[field])) is { } misplaced)
+        {
+            return (null, Problem.Invalid(misplaced, "Only an invitation takes this field. Omit it, or set invite to true."));
+        }
+
         var (options, rejection) = PortalOptions.Parse(texts[PortalOptions.ReturnUrlField], texts[PortalOptions.ActorField]);
         if (rejection is not null)
         {
             return (null, Problem.From(rejection));
         }
 
-        var request = new LinkRequest(CustomerLinks.DefaultLifetime, isInvitation, options);
+        var request = new LinkRequest(
+            CustomerLinks.DefaultLifetime, isInvitation, options, texts[CustomerRules.CustomerField],
+            texts[CustomerRules.NameField]);
         if (!body.TryGetProperty(Field, out var value) || value.ValueKind == JsonValueKind.Null)
         {
             return (request, null);
@@ -122,9 +130,15 @@ internal static class LinkEndpoint
     /// <param name="Invite">Whether to invite the customer to create a subscription that does not exist yet.</param>
     /// <param name="ReturnUrl">The `http` or `https` URL that the portal links back to, with up to 1,000 characters.</param>
     /// <param name="Actor">Who gets the link, in up to 100 characters. The audit log names this person.</param>
-    private sealed record LinkBody(string? ValidFor = null, bool? Invite = null, string? ReturnUrl = null, string? Actor = null);
+    /// <param name="Customer">With `invite`: the new subscription's customer. Required with an `application` key.</param>
+    /// <param name="Name">With `invite`: the new subscription's name.</param>
+    private sealed record LinkBody(
+        string? ValidFor = null, bool? Invite = null, string? ReturnUrl = null, string? Actor = null, string? Customer = null,
+        string? Name = null);
 
-    private sealed record LinkRequest(TimeSpan ValidFor, bool IsInvitation = false, PortalOptions? Options = null);
+    private sealed record LinkRequest(
+        TimeSpan ValidFor, bool IsInvitation = false, PortalOptions? Options = null, string? Customer = null,
+        string? Name = null);
 
     /// <summary>A customer portal link.</summary>
     /// <param name="Link">Share it only with the customer: anyone who has the link gets the customer's access.</param>

@@ -24,11 +24,13 @@ internal static class SubscriptionEndpoints
             .WithDescription(
                 "An update keeps the settings that you omit. A request with `callback_url` reactivates a cancelled "
                     + "subscription, with its stored settings. An id belongs to one customer, so never give it to another. "
-                    + "The id has 1 to 128 characters of `A-Z a-z 0-9 . _ -`, and starts with a letter or digit.")
+                    + "The id has 1 to 128 characters of `A-Z a-z 0-9 . _ -`, and starts with a letter or digit. An "
+                    + "`application` key needs `customer` to create a subscription, cannot reactivate one, and gets 403 for "
+                    + "a field that only operators may set.")
             .Accepts<PutBody>("application/json").Produces<SubscriptionView>()
             .Produces<SubscriptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
-        routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").Requires(Operation.ViewStatus)
+        routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").Requires(Operation.ViewSubscriptions)
             .WithSummary("Get a subscription")
             .WithDescription("Returns the status, open problems, settings, event counts and retry state.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
@@ -49,7 +51,7 @@ internal static class SubscriptionEndpoints
                     + "stays taken.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapGet("", ListAsync)
-            .WithName("ListSubscriptions").Requires(Operation.ViewStatus).WithSummary("List subscriptions")
+            .WithName("ListSubscriptions").Requires(Operation.ViewSubscriptions).WithSummary("List subscriptions")
             .WithDescription("Returns a page of subscriptions, sorted by id. In this list, `Idle` includes `Delivering`.")
             .Produces<SubscriptionPage>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }
@@ -90,7 +92,8 @@ internal static class SubscriptionEndpoints
     private static async Task<IResult> GetAsync(
         string id, HttpContext context, SubscriptionClient client, StatusReader status)
     {
-        var view = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
+        var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
+        var view = ApplicationRules.Hide(reply, Policies.IsApplication(context.User));
         if (!view.IsRejected)
         {
             view = await status.AddToAsync(view.Value, context.RequestAborted);
@@ -164,6 +167,7 @@ internal static class SubscriptionEndpoints
         var filter = new SubscriptionListFilter(wanted, Problem: kind, Rejected: rejected, Host: host)
         {
             Customer = customer?.Trim(),
+            NeedsCustomer = Policies.IsApplication(user),
             Type = type?.Trim(),
         };
         // Counted first, so that a row that is refreshed meanwhile is not missing from both.

@@ -75,7 +75,7 @@ internal static class InvitationEndpoints
         }
 
         visit.Setups.Start(visit.Context, visit.Token, invitation);
-        return Results.Ok(new Step(invitation.SubscriptionId, false));
+        return Results.Ok(new Step(invitation.SubscriptionId, false) { Name = invitation.Name });
     }
 
     /// <summary>Creates the subscription with a signing secret, and returns that secret with a portal link.</summary>
@@ -90,7 +90,7 @@ internal static class InvitationEndpoints
             return error!;
         }
 
-        if (visit.ValidInvitation is null)
+        if (visit.ValidInvitation is not { } valid)
         {
             return await OpenAsync(visit);
         }
@@ -98,7 +98,7 @@ internal static class InvitationEndpoints
         var secret = visit.Setup?.Secret ?? WebhookSignature.GenerateSecret();
         // Lessons alone need no list, and then arrive as they do for any other customer.
         var list = EventTypeList.Parse(eventTypes) is null or [EventType.Lesson] ? null : eventTypes;
-        var change = SettingsChange.None with
+        var change = valid.Settings with
         {
             CallbackUrl = new Optional<string>(!string.IsNullOrWhiteSpace(url), url),
             Authorization = new Secret(authorization ?? ""),
@@ -278,6 +278,9 @@ internal static class InvitationEndpoints
     {
         /// <summary>Whether the subscription existed before this request, which has therefore saved nothing.</summary>
         public bool Repeated { get; init; }
+
+        /// <summary>The name that the form shows instead of the id.</summary>
+        public string? Name { get; init; }
     }
 
     /// <summary>A step's result for display.</summary>

@@ -73,10 +73,10 @@ internal static class SignInEndpoints
                 return Page(
                     context, StatusCodes.Status403Forbidden,
                     $"Sender keys can only send events. {RoleHint}", from);
-            case { Role: ApiRole.Reader }:
+            case { Role: var role } when !Policies.CanSignIn(role):
                 return Page(
                     context, StatusCodes.Status403Forbidden,
-                    $"Reader keys cannot open the dashboard, which shows learner data. {RoleHint}", from);
+                    $"{role} keys cannot open the dashboard, which shows learner data. {RoleHint}", from);
             case { } known:
                 await Session.AddAsync(context, Session.Create(known, clock.GetUtcNow()));
                 logs.CreateLogger(AuditLog.Category).LogInformation("Key {Key} signed in to the dashboard", known.Name);

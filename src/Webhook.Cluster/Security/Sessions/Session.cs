@@ -57,7 +57,7 @@ internal static class Session
             return session;
         }
 
-        return keys.FindByFingerprint(fingerprint) is { Role: not (ApiRole.Reader or ApiRole.Sender) } key
+        return keys.FindByFingerprint(fingerprint) is { } key && Policies.CanSignIn(key.Role)
             ? CreateIdentity(key, GetId(session)!, GetExpiry(session))
             : null;
     }

@@ -160,6 +160,9 @@ public sealed record SubscriptionListFilter(
     /// <summary>Only this customer's subscriptions; null for all.</summary>
     public string? Customer { get; init; }
 
+    /// <summary>Leaves out the subscriptions that have no customer.</summary>
+    public bool NeedsCustomer { get; init; }
+
     /// <summary>Only subscriptions that are known to receive this event type; null for all.</summary>
     public string? Type { get; init; }
 
@@ -220,6 +223,11 @@ public sealed record SubscriptionListFilter(
         {
             rows = rows.Where(r => !r.IsPausedOnlyByCustomer).Where(r =>
                 r.Row.Phase != nameof(Domain.Phase.Idle) || r.IsEndpointFailing || !r.HasFacts || r.Row.Deferred > 0);
+        }
+
+        if (NeedsCustomer)
+        {
+            rows = rows.Where(r => r.Row.Customer != null && r.HasDetails);
         }
 
         if (Customer is { } customer)

@@ -40,7 +40,7 @@ public sealed record Replayed(int Queued, IReadOnlyList<string> NotFound) : ISub
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Filtered { get; init; }
 
-    /// <summary>How many events of the time range were skipped, because their type is not selected. Omitted if none were.</summary>
+    /// <summary>How many events of the time range had an unselected type, and were skipped. Omitted if none were.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Unselected { get; init; }
 

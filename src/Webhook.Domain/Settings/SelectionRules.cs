@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 using static Webhook.Domain.TypeExpressions;
@@ -151,13 +150,13 @@ internal static class SelectionRules
         var missing = string.Join(", ", fields.Concat(types.Select(type => $"{Field}.{type}")));
         var problem = "Each event type has its own filter and transformation, and filter and transformation apply only to "
             + $"lessons. Nothing was saved, because the request must also name {missing}.";
-        var example = BuildExample(old, change, fields, types);
+        var example = new SuggestedRequest(old, change).Build(fields, types);
         var advice = example.Length > MaxExampleLength
             ? $"Give each entry both fields, as in {{\"{FilterField}\": null, \"{TransformationField}\": null}}."
-            : $"With these fields, it would be accepted: {example}";
-        return Invalid(
-            types.Count > 0 ? Field : fields[0],
-            $"{problem} A filter of null sends every event, and a transformation of null sends the whole payload. {advice}") with
+            : $"These types and expressions would be accepted, so adapt them to what you want: {example}";
+        var values = $"A filter of null sends every event, and {SuggestedRequest.NothingPasses} sends none. A transformation of "
+            + "null sends the whole payload.";
+        return Invalid(types.Count > 0 ? Field : fields[0], $"{problem} {values} {advice}") with
         {
             Code = CommandRejected.MissingExpressions,
         };
@@ -195,44 +194,6 @@ internal static class SelectionRules
         var shared = old.For(old.Types[0]);
         var requested = new TypeExpressions(change.Filter.Or(shared.Filter), change.Transformation.Or(shared.Transformation));
         return requested.Trim() != shared;
-    }
-
-    /// <summary>The request's own fields, completed with the stored values of the missing ones.</summary>
-    private static string BuildExample(TypeSelection old, SettingsChange change, List<string> fields, List<string> types)
-    {
-        var changed = old.After(change);
-        var request = new JsonObject();
-        if (change.EventTypes.IsGiven)
-        {
-            request[EventTypeList.Field] = JsonSerializer.SerializeToNode(changed.List?.ToArray());
-        }
-
-        if (change.WithoutLessons)
-        {
-            request[SettingsChange.WithoutLessonsField] = true;
-        }
-
-        if (change.Filter.IsGiven || fields.Contains(FilterField))
-        {
-            request[FilterField] = changed.For(null).Filter;
-        }
-
-        if (change.Transformation.IsGiven || fields.Contains(TransformationField))
-        {
-            request[TransformationField] = changed.For(null).Transformation;
-        }
-
-        var entries = change.Expressions.Value?.ToDictionary() ?? [];
-        types.ForEach(type => entries[type] = old.For(type));
-        if (entries.Count > 0)
-        {
-            request[Field] = new JsonObject(entries.Select(entry => KeyValuePair.Create(entry.Key, ToJson(entry.Value))));
-        }
-
-        return request.ToJsonString(Json);
-
-        static JsonNode? ToJson(TypeExpressions? entry) =>
-            entry is null ? null : new JsonObject { [FilterField] = entry.Filter, [TransformationField] = entry.Transformation };
     }
 
     /// <summary>Equal expressions count once, because they are stored and sent once.</summary>

@@ -126,6 +126,19 @@ public sealed class TypeExpressionTests(SharedNode shared) : IClassFixture<Share
             await CommandRunner.RunAsync(["subscription", "set", id, .. options, "--url", $"{Node.Http.BaseAddress}"]);
     }
 
+    [Fact]
+    public async Task An_older_CLI_cannot_export_entries_that_it_would_leave_out()
+    {
+        await using var node = await ApiNode.StartAsync();
+        node.Http.DefaultRequestHeaders.UserAgent.ParseAdd("Webhook.Cli/0.22.0");
+        await node.CreateAsync("customer-1", "https://example.com");
+        await node.GetAsync("/v1/export");
+
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", Settings);
+
+        Assert.Equal(HttpStatusCode.Conflict, (await node.CallAsync(HttpMethod.Get, "/v1/export")).Status);
+    }
+
     private static IEnumerable<string> BodiesOf(ScriptedEndpoint endpoint) =>
         endpoint.All.Select(request => Encoding.UTF8.GetString(request.Body));
 

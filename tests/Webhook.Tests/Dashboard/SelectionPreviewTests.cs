@@ -53,6 +53,27 @@ public sealed class SelectionPreviewTests(SharedNode shared) : IClassFixture<Sha
     }
 
     [Fact]
+    public void A_first_name_in_a_custom_field_counts_as_the_name()
+    {
+        var payload = """{"user":{"id":"1","name":"Sample Sampleson","custom_fields":{"first":"Sample"}},"title":"A Sample"}"""u8;
+
+        Assert.True(PersonalData.Find(WorkMeter.TransformationBudget, "user.custom_fields", payload.ToArray())!.HasName);
+        Assert.False(PersonalData.Find(WorkMeter.TransformationBudget, "{title: title}", payload.ToArray())!.HasName);
+    }
+
+    [Theory]
+    [InlineData(Lesson)]
+    [InlineData(Course)]
+    public async Task A_name_that_is_sent_only_for_some_recent_learners_is_reported(string recentType)
+    {
+        var form = Adding(Course, "", $"{{name: {Sales} && user.name || null}}");
+
+        var preview = await PreviewAsync(form, Recent(recentType, "8", "Legal"), Recent(recentType, "7", "Sales"));
+
+        Assert.Contains("has the learner's name", preview.For(Course)!.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_filter_meets_only_the_recent_events_of_its_own_type()
     {
         var preview = await PreviewAsync(

@@ -15,7 +15,8 @@ internal static class ExportEndpoint
         routes.MapGet("", ExportAsync)
             .WithName("ExportSubscriptions").WithSummary("Export subscriptions")
             .WithDescription("Returns a page of subscriptions with their settings, but without secrets.")
-            .Produces<ExportPage>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+            .Produces<ExportPage>().ProducesProblem(StatusCodes.Status409Conflict)
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         // A POST is never cached, and appears in the node's log, which outlasts a restore of the audit log.
         routes.MapPost("/secrets", ExportWithSecretsAsync)
             .WithName("ExportSubscriptionsWithSecrets").Requires(Operation.ExportSecrets)
@@ -27,7 +28,7 @@ internal static class ExportEndpoint
     }
 
     private static async Task<IResult> ExportAsync(
-        SubscriptionExporter exporter, CancellationToken cancellation, string? after = null,
+        HttpContext context, SubscriptionExporter exporter, string? after = null,
         [Description(
             "Only subscriptions that have selected one of these event types, separated by commas. Continue until `next` is null, "
             + "even after an empty page.")]
@@ -38,9 +39,24 @@ internal static class ExportEndpoint
             return Problem.Invalid("types", invalid.Detail);
         }
 
-        return CheckCursor(after)
-            ?? Results.Ok(await exporter.PageAsync(after ?? "", withSecrets: false, cancellation, EventTypeList.Parse(types)));
+        if (CheckCursor(after) is { } invalidCursor)
+        {
+            return invalidCursor;
+        }
+
+        var page = await exporter.PageAsync(after ?? "", withSecrets: false, context.RequestAborted, EventTypeList.Parse(types));
+        return CheckClient(context, page) ?? Results.Ok(page);
     }
+
+    // compat: 0.22
+    /// <summary>That CLI writes CSV without the newer columns, so an import would send whole payloads unfiltered.</summary>
+    private static IResult? CheckClient(HttpContext context, ExportPage page) =>
+        $"{context.Request.Headers.UserAgent}".StartsWith("Webhook.Cli/0.22.", StringComparison.Ordinal)
+        && page.Subscriptions.Any(row => row.Expressions is not null || (row.Customer ?? row.Name) is not null)
+            ? Problem.Create(
+                StatusCodes.Status409Conflict, null,
+                "This version of the CLI would leave out expressions, customers and names. Export with version 0.23.0 or later.")
+            : null;
 
     private static async Task<IResult> ExportWithSecretsAsync(
         Caller caller, SubscriptionOperations operations, CancellationToken cancellation, string? after = null) =>

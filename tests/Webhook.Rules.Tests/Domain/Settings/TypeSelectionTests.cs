@@ -90,6 +90,24 @@ public sealed class TypeSelectionTests
     }
 
     [Fact]
+    public void The_suggested_request_sends_no_more_than_the_script_meant_to()
+    {
+        var script = SettingsChange.None with { Filter = "new filter", Transformation = "new body" };
+        var meant = new TypeExpressions("new filter", "new body");
+
+        Assert.Equal(meant, Follow(default, script with { EventTypes = Course, WithoutLessons = true }).For(Course));
+        Assert.Equal(meant, Follow(new([Course], "shared filter"), script).For(Course));
+        Assert.Equal(meant, Follow(Shared, script).For(Course));
+        Assert.Equal(OfCourses, Follow(Separate, script).For(Course));
+        Assert.Equal(
+            new("`false`", "{type: type, timestamp: timestamp}"), Follow(Separate, Types($"{Both} {Assigned}")).For(Assigned));
+        Assert.Equal(new("`false`", null), Follow(new([Course], "shared filter"), Types(Both)).For(Lesson));
+
+        static TypeSelection Follow(TypeSelection old, SettingsChange change) =>
+            old.After(ReadExample(Check(old, change)!.Detail));
+    }
+
+    [Fact]
     public void An_entry_replaces_only_itself_and_the_other_selected_types_get_an_empty_entry()
     {
         var change = SettingsChange.None.WithEntries(Entry(Course, OfCourses));

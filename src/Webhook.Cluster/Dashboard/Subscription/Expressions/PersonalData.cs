@@ -37,8 +37,14 @@ internal sealed partial record PersonalData(bool HasLearner, bool HasName, bool 
         }
 
         var name = $"{user["name"]}";
-        var hasName = (name.Length > 0 && body.Contains(name, StringComparison.Ordinal)) || DependsOn("name", "Xx Xx");
+        // Custom fields often have the first and the last name.
+        var hasName = (name.Length > 0 && body.Contains(name, StringComparison.Ordinal))
+            || name.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries).Any(IsValueInBody)
+            || DependsOn("name", "Xx Xx");
         return new PersonalData(HasLearner: true, hasName, EmailAddress.IsMatch(body) || DependsOn("email", "xx@example.com"));
+
+        bool IsValueInBody(string word) =>
+            char.IsLetter(word[0]) && body.Contains($"\"{word}\"", StringComparison.OrdinalIgnoreCase);
 
         bool DependsOn(string field, string standIn)
         {
@@ -60,7 +66,11 @@ internal sealed partial record PersonalData(bool HasLearner, bool HasName, bool 
         }
     }
 
-    /// <param name="subject">Names the event, as in "the example".</param>
+    /// <summary>What either body reveals.</summary>
+    public PersonalData Union(PersonalData other) =>
+        new(HasLearner || other.HasLearner, HasName || other.HasName, HasEmail || other.HasEmail);
+
+    /// <param name="subject">Names the events, as in "the example".</param>
     public string Describe(string subject) => $"For {subject}, the body has " + this switch
     {
         { HasLearner: false, HasEmail: false } => "no learner and no email address.",

@@ -171,11 +171,9 @@ public sealed class SelectionPreview
         }
 
         var example = ToEvent(EventTypeRules.SampleOf(_policy, input.Type));
-        var learners = (Recent ?? []).Where(e => e.Fields.Learner is not null).DistinctBy(e => e.Fields.UserId)
-            .Take(MaxLearners).ToList();
-        return example.Fields.Learner is null || learners.Count == 0
-            ? (FilterTrial.Example, [example])
-            : (FilterTrial.RecentLearners, learners.ConvertAll(learner => WithLearner(example.Payload, learner)));
+        return WithRecentLearners(example) is [_, ..] learners
+            ? (FilterTrial.RecentLearners, learners)
+            : (FilterTrial.Example, [example]);
     }
 
     private async Task<string> DescribeBodyAsync(TypeSelection changed, TypePreview preview, CancellationToken cancellation)
@@ -186,21 +184,49 @@ public sealed class SelectionPreview
             return "The transformation needs an edit.";
         }
 
-        var hasExample = EventTypeRules.HasExample(_policy, type);
-        var payload = hasExample ? EventTypeRules.SampleOf(_policy, type) : RecentOf(type).FirstOrDefault()?.Payload ?? default;
-        if (payload.IsEmpty)
+        // A transformation can send a name only for some learners, so the example is not enough.
+        var example = EventTypeRules.HasExample(_policy, type) ? ToEvent(EventTypeRules.SampleOf(_policy, type)) : null;
+        var recent = RecentOf(type).DistinctBy(e => e.Fields.UserId).Take(MaxLearners).ToList();
+        var others = recent.Count == 0 && example is not null ? WithRecentLearners(example) : recent;
+        if (example is null && others.Count == 0)
         {
             return transformation.Length == 0
                 ? "The body is the whole payload, with the name and email address of any learner."
                 : ExpressionWarnings.DescribeUntried(TypeExpressions.TransformationField);
         }
 
-        var subject = hasExample ? "the example" : "the latest event";
-        var selected = changed.Prepare(_view.Id, payload);
-        var found = await _scheduler.RunAsync(
-            _view.Id, EvaluationKind.Interactive, budget => PersonalData.Find(budget, selected.Transformation, selected.Label()),
-            cancellation);
-        return found?.Describe(subject) ?? $"The transformation fails on {subject}.";
+        PersonalData? all = null;
+        foreach (var e in example is null ? others : others.Prepend(example))
+        {
+            var selected = changed.Prepare(_view.Id, e.Payload);
+            var found = await _scheduler.RunAsync(
+                _view.Id, EvaluationKind.Interactive,
+                budget => PersonalData.Find(budget, selected.Transformation, selected.Label()), cancellation);
+            all = found is null ? all : found.Union(all ?? found);
+            if (all is { HasName: true, HasEmail: true })
+            {
+                break;
+            }
+        }
+
+        var subject = (example, others.Count) switch
+        {
+            (null, _) => "recent learners",
+            (_, 0) => "the example",
+            _ => "the example or recent learners",
+        };
+        return all?.Describe(subject) ?? $"The transformation fails for {subject}.";
+    }
+
+    private List<RecentEvent> WithRecentLearners(RecentEvent example)
+    {
+        if (example.Fields.Learner is null)
+        {
+            return [];
+        }
+
+        var learners = (Recent ?? []).Where(e => e.Fields.Learner is not null).DistinctBy(e => e.Fields.UserId);
+        return [.. learners.Take(MaxLearners).Select(learner => WithLearner(example.Payload, learner))];
     }
 
     /// <summary>What a type's preview depends on, besides its input.</summary>

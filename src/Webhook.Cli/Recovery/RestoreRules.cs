@@ -88,7 +88,8 @@ internal sealed class RestoreRules(
             fields.Remove("paused");
         }
 
-        if (CustomerPauseOrder == Newer.Database)
+        // If the order is unknown, the difference must stay, so that a repeated run lists it too.
+        if (CustomerPauseOrder != Newer.Export)
         {
             fields.Remove(ImportRow.CustomerPausedField);
         }

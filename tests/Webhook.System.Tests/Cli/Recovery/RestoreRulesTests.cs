@@ -71,13 +71,21 @@ public sealed class RestoreRulesTests
     [InlineData("authorization")]
     [InlineData("headers")]
     [InlineData("pause")]
-    [InlineData("customer-pause")]
     public void A_repeated_run_keeps_the_operators_correction(string changes) => Assert.All(FarApart, incident =>
     {
         var recovered = incident.Backup.Recover(incident.Export, incident.Log, FirstRun).After;
-        var corrected = changes.Split(' ')
-            .Aggregate(recovered, (database, change) => database.Change(change.Replace('-', ' '), Correction));
+        var corrected = changes.Split(' ').Aggregate(recovered, (database, change) => database.Change(change, Correction));
         Assert.Equal(corrected.State, corrected.Recover(incident.Export, incident.Log, SecondRun).After.State);
+    });
+
+    [Theory]
+    [InlineData("customer pause")]
+    [InlineData("customer resume")]
+    public void A_repeated_run_keeps_a_corrected_customers_pause(string change) => Assert.All(FarApart, incident =>
+    {
+        var corrected = incident.Backup.Recover(incident.Export, incident.Log, FirstRun).After.Change(change, Correction);
+        var repeated = corrected.Recover(incident.Export, incident.Log, SecondRun).After;
+        Assert.Equal(corrected.State?.CustomerPaused, repeated.State?.CustomerPaused);
     });
 
     [Theory]

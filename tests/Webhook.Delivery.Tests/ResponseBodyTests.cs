@@ -152,6 +152,9 @@ public sealed class ResponseBodyTests
     [InlineData("bad v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN/H+pI4= signature", "bad v1,[secret] signature")]
     [InlineData(@"""v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN\/H\u002BpI4=""", @"""v1,[secret]""")]
     [InlineData("got v1,K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9N", "got v1,[secret]")]
+    [InlineData("expected K5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN/H+pI4=.", "expected [secret].")]
+    [InlineData("?s=v1%2CK5oZfzN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN%2FH%2BpI4%3D", "?s=v1%2C[secret]")]
+    [InlineData("got v1,K5oZ&#x2B;zN95Z9UVu1EsfQmfVNQhnkZ2pj9o9NDN&#47;H+pI4&#x3D;", "got v1,[secret]")]
     [InlineData("Supported versions: v1,v2", "Supported versions: v1,v2")]
     public void An_echoed_signature_is_redacted(string said, string shown) =>
         Assert.Equal(shown, Redacted(null, HeaderCollection.None, said));

@@ -30,9 +30,10 @@ internal sealed record RestoreDecision(
                 "The export has a new host without credentials, so the old host's were removed", plan.RemovedCredentials);
         }
 
-        if (plan.Skipped.Count > 0)
+        // A contact has no effect on deliveries, so its warning is enough.
+        if (plan.Skipped.Except(["contact_email"]).ToList() is [_, ..] skipped)
         {
-            yield return PauseReason.ForFields("These settings are no longer valid, so replace them", plan.Skipped);
+            yield return PauseReason.ForFields("These settings are no longer valid, so replace them", skipped);
         }
 
         if (plan.MissingEntries.Count > 0)

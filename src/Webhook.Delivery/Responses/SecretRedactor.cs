@@ -29,6 +29,12 @@ internal sealed partial class SecretRedactor
     /// <summary>The shapes of ordinary words. Keys and tokens are longer, or mix in digits or upper and lower case.</summary>
     private const string WordForms = @"\p{Lu}?\p{Ll}{1,14}|\p{Lu}{1,15}|\p{Lo}{1,15}";
 
+    /// <summary>Includes the escapes of JSON, URLs and HTML.</summary>
+    private const string Base64Digit = @"(?>[a-z0-9+/]|\\/|\\u002[BF]|%2[BF]|&#x2[BF];|&#4[37];)";
+
+    /// <inheritdoc cref="Base64Digit"/>
+    private const string Base64Padding = @"(?:=|\\u003D|%3D|&#x3D;|&#61;)";
+
     private const RegexOptions AnyCase = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant;
 
     /// <summary>Each secret, with the length of its non-secret prefix.</summary>
@@ -85,10 +91,11 @@ internal sealed partial class SecretRedactor
     private static partial Regex SecretName { get; }
 
     /// <summary>
-    /// Matches a value of <c>webhook-signature</c>, also if it is truncated or has JSON's escapes. Staff who may read responses,
-    /// but not replay events, could send the event again with it.
+    /// Matches a value of <c>webhook-signature</c> that is truncated after its prefix, or complete without it. Staff who may read
+    /// responses, but not replay events, could send the event again with it.
     /// </summary>
-    [GeneratedRegex(@"v1,[A-Za-z0-9+/\\]{28,}=?")]
+    [GeneratedRegex(
+        $"(?<prefix>v1(?:,|%2C)){Base64Digit}{{28,}}{Base64Padding}?|(?<![a-z0-9+/]){Base64Digit}{{43}}{Base64Padding}", AnyCase)]
     private static partial Regex Signature { get; }
 
     /// <summary>The redactor for the secrets that <paramref name="request"/> sends.</summary>
@@ -127,7 +134,7 @@ internal sealed partial class SecretRedactor
             text = word.Replace(text, Mark);
         }
 
-        return Signature.Replace(_fragments.Redact(text), $"v1,{Mark}");
+        return Signature.Replace(_fragments.Redact(text), "${prefix}" + Mark);
     }
 
     /// <summary>The length of the non-secret prefix of <paramref name="value"/>, such as "Bearer ".</summary>

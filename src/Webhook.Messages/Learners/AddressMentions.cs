@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using System.Text.Json;
 
@@ -13,7 +14,7 @@ internal static class AddressMentions
         address = AddressSpelling.Normalize(address);
         for (var at = 0; (at = text.IndexOf(address, at, StringComparison.OrdinalIgnoreCase)) >= 0; at++)
         {
-            if (!ContinuesName(text.AsSpan(0, at)) && !ContinuesDomain(text.AsSpan(at + address.Length)))
+            if (!ContinuesName(text.AsSpan(0, at), address[0]) && !ContinuesDomain(text.AsSpan(at + address.Length), address[^1]))
             {
                 return true;
             }
@@ -77,14 +78,23 @@ internal static class AddressMentions
     }
 
     /// <summary>An apostrophe belongs to the name in <c>o'brien@</c>, but not as a quotation mark.</summary>
-    private static bool ContinuesName(ReadOnlySpan<char> before) => before switch
+    private static bool ContinuesName(ReadOnlySpan<char> before, char first) => before switch
     {
-        [.., var letter, '\''] => char.IsLetterOrDigit(letter),
+        // An escaped line break or tab, as in JSON inside a string.
+        [.., '\\', 'n' or 'r' or 't'] => false,
+        [.., var letter, '\''] => Joins(letter, first),
         [.., '.', '.'] => false,
-        [.., var last] => char.IsLetterOrDigit(last) || last is '.' or '-' or '_' or '+',
+        [.., var last] => Joins(last, first) || last is '.' or '-' or '_' or '+',
         [] => false,
     };
 
-    private static bool ContinuesDomain(ReadOnlySpan<char> after) =>
-        (after is ['.', .. var label] ? label : after.TrimStart('-')) is [var next, ..] && char.IsLetterOrDigit(next);
+    private static bool ContinuesDomain(ReadOnlySpan<char> after, char last) =>
+        (after is ['.', .. var label] ? label : after.TrimStart('-')) is [var next, ..] && Joins(next, last);
+
+    /// <summary>Chinese, Japanese and Thai put no space between their letters and a Latin address.</summary>
+    private static bool Joins(char neighbor, char edge) =>
+        char.IsLetterOrDigit(neighbor) && (!IsCaseless(neighbor) || IsCaseless(edge));
+
+    private static bool IsCaseless(char character) =>
+        char.GetUnicodeCategory(character) is UnicodeCategory.OtherLetter or UnicodeCategory.ModifierLetter;
 }

@@ -16,6 +16,9 @@ internal sealed class Playground(DemoStage stage)
     private const string Paused = "sample-museum";
     private const string WithCourses = "sample-college";
 
+    /// <summary>A customer with the three subscriptions in <see cref="Named"/>.</summary>
+    private const string WithSeveral = "sample-freight";
+
     /// <summary>How many lessons all customers get for each course event of <see cref="WithCourses"/>.</summary>
     private const int LessonsPerCourseEvent = 25;
 
@@ -23,6 +26,16 @@ internal sealed class Playground(DemoStage stage)
     private const int MaxAwaitingReceipt = 500;
 
     private static readonly string[] Troubled = [Down, Unauthorized, Flaky, Picky, Slow, Paused];
+
+    /// <summary>These customers get the first lessons, so that there is something to see right away.</summary>
+    private static readonly string[] First = [.. Troubled, WithSeveral];
+
+    private static readonly (string Id, string Name)[] Named =
+    [
+        (WithSeveral, "HR system"),
+        ($"{WithSeveral}.test", "Test system"),
+        ($"{WithSeveral}.warehouse", "Data warehouse"),
+    ];
 
     private static readonly TimeSpan SendInterval = TimeSpan.FromMilliseconds(200);
 
@@ -38,9 +51,9 @@ internal sealed class Playground(DemoStage stage)
         try
         {
             await PrepareAsync(stop);
-            var link = await stage.Cluster.RequestAsync(
-                api => api.PostAsync($"{ApiPath.ForSubscription(Unauthorized)}/link"), stop, stage.Cluster.PortalNode);
-            stage.Log.PrintBlock(() => PrintGuide(link.GetProperty("link").GetString()!));
+            var portalLink = await CreateLinkAsync(Unauthorized, stop);
+            var namedLink = await CreateLinkAsync(Named[0].Id, stop);
+            stage.Log.PrintBlock(() => PrintGuide(portalLink, namedLink));
             await await Task.WhenAny([SendAsync(stop), .. stage.Cluster.Nodes.Select(node => SuperviseAsync(node, stop))]);
         }
         catch (Exception) when (stop.IsCancellationRequested)
@@ -68,9 +81,25 @@ internal sealed class Playground(DemoStage stage)
             : StatusCodes.Status200OK;
     }
 
+    private static IEnumerable<string> SubscriptionsOf(string customer) =>
+        customer == WithSeveral ? Named.Select(subscription => subscription.Id) : [customer];
+
+    private async Task<string> CreateLinkAsync(string id, CancellationToken stop)
+    {
+        var created = await stage.Cluster.RequestAsync(
+            api => api.PostAsync($"{ApiPath.ForSubscription(id)}/link"), stop, stage.Cluster.PortalNode);
+        return created.GetProperty("link").GetString()!;
+    }
+
     private async Task PrepareAsync(CancellationToken stop)
     {
-        await stage.SubscribeAsync(SampleCustomers.All, stop);
+        await stage.SubscribeAsync(SampleCustomers.All.SelectMany(SubscriptionsOf), stop);
+        foreach (var (id, name) in Named)
+        {
+            var named = new { customer = WithSeveral, name };
+            await stage.Cluster.RequestAsync(api => api.PutAsync(ApiPath.ForSubscription(id), named), stop);
+        }
+
         var settings = new { event_types = SampleCatalog.Types.Append(EventType.Lesson) };
         await stage.Cluster.RequestAsync(api => api.PutAsync(ApiPath.ForSubscription(WithCourses), settings), stop);
         await stage.PostAsync(Paused, "pause", null, stop);
@@ -89,7 +118,7 @@ internal sealed class Playground(DemoStage stage)
         });
     }
 
-    private void PrintGuide(string portalLink)
+    private void PrintGuide(string portalLink, string namedLink)
     {
         var nodes = stage.Cluster.Nodes;
         Console.WriteLine($"The demo keeps running, and {SampleCustomers.All.Count} sample customers are getting lessons.");
@@ -97,7 +126,11 @@ internal sealed class Playground(DemoStage stage)
         Console.WriteLine();
         TextLayout.PrintFields([("  Dashboard", $"{nodes[0].Url}"), ("  Customer portal", portalLink)]);
         Console.WriteLine();
-        Console.WriteLine("Some of them have problems:");
+        Console.WriteLine($"{WithSeveral} has three named subscriptions, and can pause each in its portal:");
+        Console.WriteLine();
+        TextLayout.PrintFields([($"  {Named[0].Name}", namedLink)]);
+        Console.WriteLine();
+        Console.WriteLine("Some customers have problems:");
         Console.WriteLine();
         TextLayout.PrintFields(
         [
@@ -113,6 +146,7 @@ internal sealed class Playground(DemoStage stage)
         Console.WriteLine();
         Console.WriteLine($"  {DefineCommand(nodes[0].Url)}");
         Console.WriteLine("  webhook subscription list");
+        Console.WriteLine($"  webhook subscription list --customer {WithSeveral}");
         Console.WriteLine($"  webhook subscription show {Down}");
         Console.WriteLine($"  webhook subscription attempts {Flaky} --follow");
         Console.WriteLine($"  webhook event list {WithCourses}");
@@ -136,14 +170,16 @@ internal sealed class Playground(DemoStage stage)
         List<Task> receipts = [];
         for (var sent = 0; await timer.WaitForNextTickAsync(stop); sent++)
         {
-            // The troubled customers come first, so that their problems are visible right away.
-            var customer = sent < Troubled.Length * 2
-                ? Troubled[sent % Troubled.Length]
+            var customer = sent < First.Length * 2
+                ? First[sent % First.Length]
                 : SampleCustomers.All[Random.Shared.Next(SampleCustomers.All.Count)];
             receipts.RemoveAll(receipt => receipt.IsCompleted);
             if (receipts.Count < MaxAwaitingReceipt)
             {
-                receipts.Add(stage.Sender.SendUntrackedAsync(SampleCustomers.CreateEvent(customer, $"event-{sent + 1}"), stop));
+                // Nodes copy no event, so the sender sends it to each of the customer's subscriptions.
+                var lesson = SampleCustomers.CreateEvent(customer, $"event-{sent + 1}");
+                receipts.AddRange(SubscriptionsOf(customer)
+                    .Select(id => stage.Sender.SendUntrackedAsync(lesson with { SubscriptionId = id }, stop)));
                 if (Math.DivRem(sent, LessonsPerCourseEvent) is (var number, 0))
                 {
                     var type = SampleCatalog.Types[number % SampleCatalog.Types.Count];

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Webhook.Cluster.Hosting;
 
@@ -42,6 +43,13 @@ public sealed class ClusterDemoTests
             await Eventually.TrueAsync(
                 async () => (await http.GetStringAsync(new Uri("v1/subscriptions/sample-hotels", UriKind.Relative))).Contains("503", StringComparison.Ordinal),
                 "a sample customer is failing");
+
+            await Eventually.TrueAsync(
+                async () => (await http.GetFromJsonAsync<JsonElement>("v1/subscriptions?customer=sample-freight"))
+                    .GetProperty("subscriptions").EnumerateArray()
+                    .Count(row => row.TryGetProperty("name", out _) && row.GetProperty("last_delivered_at").GetString() != null)
+                    == 3,
+                "three named subscriptions of one customer get lessons", seconds: 90);
 
             // Only a node that requires sign-in tells a customer from an operator.
             using var portal = await http.GetAsync(new Uri(new Uri(Find(@"Customer portal +(\S+)")), "/v1/subscriptions"));

@@ -12,6 +12,7 @@ using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Delivery;
 using Webhook.Domain;
 
@@ -52,6 +53,7 @@ internal static class DashboardSetup
         services.AddScoped<PageActions>();
         services.AddSingleton<IHttpContextFactory, EncodedFragments>();
         services.AddScoped<LearnerForm>();
+        services.AddSingleton<ListedNames>();
         services.AddSingleton<ClusterOverview>().AddSingleton<ShardWatcher>().AddSingleton<OutboxWatcher>();
         services.AddAntiforgery(forms =>
         {

@@ -21,6 +21,8 @@
   // Orca ignores the new focus if the old page took the focused element with it.
   let previous;
   addEventListener('focusin', ({ target }) => {
+    // The focus waits here while a page loads its heading.
+    if (target.matches('main')) return;
     if (target.matches('main h1') && previous?.isConnected === false) announce(target);
     previous = target;
   });

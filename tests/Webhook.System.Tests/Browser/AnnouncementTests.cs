@@ -75,7 +75,7 @@ public sealed class AnnouncementTests(DashboardCluster cluster, Chromium chromiu
         await Customers.CreateAsync("spoken-bulk", Endpoint.UrlOf("well"));
         await Window.SignInAsync(DashboardCluster.Key);
         await Window.GoAsync("/subscriptions");
-        await Window.Labelled("Search by ID or host").FillAsync("spoken-bulk");
+        await Window.Page.GetByLabel("Search by").FillAsync("spoken-bulk");
         await _listener.HearAsync("Showing 1 subscription.");
         await Window.OpenMenuAsync("Bulk actions");
         await Window.Text("Pause all …").ClickAsync();

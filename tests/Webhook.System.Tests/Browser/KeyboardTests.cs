@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
+using Webhook.Harness.Nodes;
 using Webhook.Messages;
 using static Microsoft.Playwright.Assertions;
 
@@ -36,6 +37,7 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
         await Customers.UntilAsync(id, view => view.GetProperty("parked").GetInt32() == 2, "two events are parked");
         await Window.GoAsync($"/subscriptions/{id}?state=parked");
         await CheckSubscriptionDialogsAsync(id);
+        await CheckCustomerPauseAsync(id);
 
         Assert.Equal(FindDialogComponents(), _checked);
         Window.AssertQuiet();
@@ -165,6 +167,20 @@ public sealed partial class KeyboardTests(DashboardCluster cluster, Chromium chr
             await Button("Copy the filter of lesson.completed").PressAsync("Enter");
             await Window.SaysAsync("Check the filter");
         });
+    }
+
+    private async Task CheckCustomerPauseAsync(string id)
+    {
+        var settings = new { customer = "keyboard", name = "HR system" };
+        (await Cluster.Nodes[0].Api.PutAsJsonAsync($"/v1/subscriptions/{id}", settings)).EnsureSuccessStatusCode();
+        await Cluster.Nodes[0].CommandAsync(id, "customer-pause");
+        await Window.SaysAsync("paused by the customer");
+        await CheckAsync(Confirmation, "More", item: "End customer's pause");
+
+        await Window.Page.Context.ClearCookiesAsync();
+        await Window.OpenPortalAsync(await Customers.LinkAsync(id));
+        await Button("Resume").PressAsync("Enter");
+        await CheckAsync(Confirmation, "Pause");
     }
 
     /// <summary>Opens a dialog by a button or its menu, goes round it, and leaves it with Escape.</summary>

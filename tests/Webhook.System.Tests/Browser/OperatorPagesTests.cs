@@ -24,7 +24,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
 
         await Window.GoAsync("/subscriptions");
         await Window.By(AriaRole.Link, "besides-1").WaitForAsync();
-        await Window.Labelled("Search by ID or host").FillAsync("bulk-");
+        await Window.Page.GetByLabel("Search by").FillAsync("bulk-");
         await Expect(Window.By(AriaRole.Link, "besides-1")).ToHaveCountAsync(0);
         await BothAreListedAsync("Healthy");
         await ChangeAllAsync("Pause");
@@ -57,7 +57,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Customers.CreateAsync("stopped-1", Endpoint.UrlOf("fails"));
         await Customers.SendAsync("stopped-1", "lesson-1");
         await Window.GoAsync("/subscriptions");
-        await Window.Labelled("Search by ID or host").FillAsync("stopped-1");
+        await Window.Page.GetByLabel("Search by").FillAsync("stopped-1");
         var row = Window.Page.Locator("tbody tr").Filter(new() { HasText = "stopped-1" });
         await Expect(row.Locator("td.error")).ToContainTextAsync("HTTP");
 

@@ -55,7 +55,7 @@ public sealed class SubscriptionListPageTests(DashboardCluster cluster, Chromium
         await Window.By(AriaRole.Link, "Select the whole host").ClickAsync();
 
         await Window.By(AriaRole.Button, "Bulk actions").WaitForAsync();
-        await Expect(Window.Labelled("Search by ID or host")).ToHaveValueAsync("shared");
+        await Expect(Window.Page.GetByLabel("Search by")).ToHaveValueAsync("shared");
         await Expect(Window.Labelled("Exact host")).ToHaveValueAsync("shared.test");
     }
 

@@ -22,4 +22,7 @@ internal static class DisplayText
     public static string Format(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
     public static string Format(long number, string noun, string? plural = null) => CountText.Count(number, noun, plural);
+
+    /// <summary>Identifies a subscription for staff, who also need its id: <c>HR system (acme.1)</c>.</summary>
+    public static string NameWithId(string? name, string id) => name is null ? id : $"{name} ({id})";
 }

@@ -12,12 +12,17 @@ internal sealed class LearnerForm
 
     public string Subscription { get; set; } = "";
 
+    public string Customer { get; set; } = "";
+
     public DateOnly? From { get; set; }
 
     public DateOnly? To { get; set; }
 
     /// <summary>Null if the field is blank, which searches all subscriptions.</summary>
     public string? ToSubscriptionId() => InvisibleCharacters.Trim(Subscription) is { Length: > 0 } id ? id : null;
+
+    /// <summary>Null if the field is blank.</summary>
+    public string? ToCustomerId() => InvisibleCharacters.Trim(Customer) is { Length: > 0 } id ? id : null;
 
     /// <summary>The text is always tried as an id too, since ids can be email addresses. Null if the text is blank.</summary>
     public LearnerKey? ToLearner() =>

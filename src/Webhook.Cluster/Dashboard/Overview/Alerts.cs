@@ -190,7 +190,9 @@ internal static class Alerts
         {
             return new Alert(
                 RejectionsTopic, rejected.Count == 0 ? Severity.Warning : Severity.Error,
-                $"{row.Id}: {rejected.Describe()} {rejected.DescribePeriod()}. {rejected.Detail}", $"subscriptions/{row.Id}");
+                $"{DisplayText.NameWithId(row.Name, row.Id)}: {rejected.Describe()} {rejected.DescribePeriod()}. "
+                    + rejected.Detail,
+                $"subscriptions/{row.Id}");
         }
 
         return new Alert(

@@ -153,7 +153,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         "expressions" => "Filters and transformations",
         "event_types" => "Event types",
         "contact_email" => "Contact email",
-        "customer" => "Customer",
+        "customer" => "Customer ID",
         "name" => "Name",
         "max_in_flight" => "Max concurrent requests",
         _ => ExpressionErrors.LabelFor(field) ?? field,

@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain.Commands;
@@ -28,16 +30,11 @@ public sealed record BulkAction(
             },
         },
         new(
-            "resume", "Resume", "Delivery is attempted immediately, and retry counts are reset. Customers' own pauses stay.",
-            "already running, paused only by the customer, or cancelled",
+            "resume", "Resume", "Delivery is attempted immediately, and retry counts are reset.", "already running, or cancelled",
             filter => filter with { Scope = SubscriptionScope.Resumable })
         {
             EndsPauses = true,
-            Apply = async (c, id) => await c.Subscriptions.ResumeAsync(c.Caller, id, !c.Pauses.Contains(id), c.OpenedAt) switch
-            {
-                { Value: { Unchanged: true } view } => Unchanged(view.Warning ?? "Already running."),
-                var result => result.Rejection,
-            },
+            Apply = ResumeAsync,
         },
         new(
             "replay", "Replay", "Each subscription's parked events are added to the end of its queue and delivered again.",
@@ -71,6 +68,27 @@ public sealed record BulkAction(
     /// <summary>Applies the action to one subscription. Returns null if that changed it, and otherwise the reason.</summary>
     internal Change Apply { get; private init; } = null!;
 
+    private static async Task<CommandRejected?> ResumeAsync(BulkContext context, string id)
+    {
+        var result = await context.Subscriptions.ResumeAsync(context.Caller, id, !context.Pauses.Contains(id), context.OpenedAt);
+        if (result.Value is not { } view)
+        {
+            return result.Rejection;
+        }
+
+        if (view.Unchanged)
+        {
+            return Unchanged(view.Warning ?? "Already running.");
+        }
+
+        if (view.PausedBy is not null)
+        {
+            context.StillPaused.Enqueue(DisplayText.NameWithId(view.Name, id));
+        }
+
+        return null;
+    }
+
     private static CommandRejected Unchanged(string reason) => new(CommandError.Conflict, null, reason);
 }
 
@@ -81,4 +99,7 @@ internal sealed record BulkContext(
 {
     /// <summary>The subscriptions whose pauses the dialog has counted. No other pause may end.</summary>
     public IReadOnlySet<string> Pauses { get; init; } = new HashSet<string>();
+
+    /// <summary>The subscriptions that were resumed, but whose customer's pause still holds.</summary>
+    public ConcurrentQueue<string> StillPaused { get; } = new();
 }

@@ -25,8 +25,10 @@ public sealed partial class BulkDialog
     private int? _total;
     private string[] _firstIds = [];
     private int _leftOut;
-    private int _paused;
-    private string[] _firstPausedIds = [];
+    private SettingsInUse _inUse;
+    private List<SubscriptionListRow> _operatorPauses = [];
+    private List<SubscriptionListRow> _customerPauses = [];
+    private SortedSet<string> _stillPaused = [];
     private BulkRun? _run;
     private bool _ended;
     private string? _error;
@@ -51,11 +53,20 @@ public sealed partial class BulkDialog
         { } total => $"{Action.Verb} {DisplayText.Format(total, "subscription")} {FilterText}?",
     };
 
+    private string EndedPauses => (_customerPauses.Count > 0, _operatorPauses.Count) switch
+    {
+        (true, var count) => $"This ends {DisplayText.Format(count, "operator pause")}",
+        (false, 1) => "This ends 1 pause, no matter who began it",
+        (false, var count) => $"This ends {DisplayText.Format(count)} pauses, no matter who began them",
+    };
+
     private string FilterText => string.Join(", ", new[]
     {
+        Filter.Customer is null ? null : $"of the customer {Filter.Customer}",
         Filter.Phase is null ? "in any phase" : $"in phase {Filter.Phase}",
         Filter.ExactHosts.Any() ? $"with the host {string.Join(" and ", Filter.ExactHosts.Distinct())}" : null,
-        Filter.Fragments.Any() ? $"with “{string.Join(' ', Filter.Fragments)}” in the ID or host" : null,
+        Filter.Fragments.Any() ? $"with “{string.Join(' ', Filter.Fragments)}” in the {_inUse.SearchedFields}" : null,
+        Filter.Type is null ? null : $"with the event type {Filter.Type}",
         Filter.MinEvents > 0 ? $"with at least {DisplayText.Format(Filter.MinEvents)} queued or parked events" : null,
         Filter.NearlyFull ? "with a nearly full queue" : null,
         Filter.Failing ? "with a failing endpoint" : null,
@@ -93,14 +104,18 @@ public sealed partial class BulkDialog
         _context = new BulkContext(Operations, Events, Rejections, Caller, Clock.GetUtcNow());
         try
         {
+            _inUse = await Names.FindSettingsInUseAsync(Disposed);
             var listed = await Search.CountAsync(ListFilter, Disposed);
             var (total, firstIds) = await FindAsync(Filter);
             if (Action.EndsPauses && !Filter.ExcludesPaused)
             {
                 var paused = await ListPausedAsync();
-                _paused = paused.Count;
-                _firstPausedIds = [.. paused.Take(MaxIds)];
-                _context = _context with { Pauses = paused.ToHashSet(StringComparer.Ordinal), OpenedAt = Clock.GetUtcNow() };
+                _operatorPauses = paused.FindAll(row => row.PausedBy?.Contains(PauseOwner.Operator) == true);
+                _customerPauses = paused.FindAll(row => row.PausedBy?.Contains(PauseOwner.Customer) == true);
+                var ids = _operatorPauses.Select(row => row.Id).ToHashSet(StringComparer.Ordinal);
+                _context = _context with { Pauses = ids, OpenedAt = Clock.GetUtcNow() };
+                // These are neither running nor cancelled, and are listed by themselves.
+                listed -= paused.Count - _operatorPauses.Count;
             }
 
             _leftOut = listed - total;
@@ -116,23 +131,28 @@ public sealed partial class BulkDialog
     private static string ListIds(string[] ids, int count) =>
         string.Join(", ", ids) + (count > ids.Length ? $" and {DisplayText.Format(count - ids.Length)} more" : "");
 
+    private static string ListFirst(List<SubscriptionListRow> rows) => ListIds(LabelsOf(rows.Take(MaxIds)), rows.Count);
+
+    private static string[] LabelsOf(IEnumerable<SubscriptionListRow> rows) =>
+        [.. rows.Select(row => DisplayText.NameWithId(row.Name, row.Id))];
+
     private async Task<(int Count, string[] FirstIds)> FindAsync(SubscriptionListFilter filter)
     {
         var rows = await Search.PageAsync(filter, after: null, before: null, MaxIds, Disposed);
         var count = rows.Count < MaxIds ? rows.Count : await Search.CountAsync(filter, Disposed);
-        return (count, [.. rows.Select(row => row.Id)]);
+        return (count, LabelsOf(rows));
     }
 
-    private async Task<List<string>> ListPausedAsync()
+    private async Task<List<SubscriptionListRow>> ListPausedAsync()
     {
-        var filter = Filter with { Phase = nameof(Phase.Paused) };
-        var ids = new List<string>();
-        while (await Search.PageAsync(filter, ids.LastOrDefault(), before: null, PausesPerPage, Disposed) is { Count: > 0 } page)
+        var filter = ListFilter with { Phase = nameof(Phase.Paused) };
+        var rows = new List<SubscriptionListRow>();
+        while (await Search.PageAsync(filter, rows.LastOrDefault()?.Id, before: null, PausesPerPage, Disposed) is [_, ..] page)
         {
-            ids.AddRange(page.Select(row => row.Id));
+            rows.AddRange(page);
         }
 
-        return ids;
+        return rows;
     }
 
     private async Task RunAsync()
@@ -156,6 +176,8 @@ public sealed partial class BulkDialog
 
         var result = await running;
         _error ??= result.Rejection?.Detail;
+        var leftOut = _customerPauses.Where(row => !_context.Pauses.Contains(row.Id));
+        _stillPaused = new SortedSet<string>([.. _context.StillPaused, .. LabelsOf(leftOut)], StringComparer.Ordinal);
         (_stop, _ended) = (null, true);
         await Dialog.SetOptionsAsync(Dialog.Options with { CloseOnEscapeKey = true });
     }

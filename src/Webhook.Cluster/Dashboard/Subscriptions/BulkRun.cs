@@ -1,3 +1,4 @@
+using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain.Commands;
 
@@ -56,12 +57,12 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Task<C
             await Parallel.ForEachAsync(
                 page,
                 new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellation },
-                async (row, _) => Count(row.Id, await change(row.Id)));
+                async (row, _) => Count(DisplayText.NameWithId(row.Name, row.Id), await change(row.Id)));
             after = page[^1].Id;
         }
     }
 
-    private void Count(string id, CommandRejected? rejected)
+    private void Count(string subscription, CommandRejected? rejected)
     {
         lock (_gate)
         {
@@ -80,7 +81,7 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Task<C
             }
 
             _idsByError.TryAdd(error, new SortedSet<string>(StringComparer.Ordinal));
-            _idsByError[error].Add(id);
+            _idsByError[error].Add(subscription);
         }
     }
 }

@@ -132,7 +132,8 @@ internal enum SubscriptionScope
 /// <summary>Filters the subscription list.</summary>
 /// <param name="Phase">A phase as returned by <see cref="ParsePhase"/>, or null for all phases.</param>
 /// <param name="Text">
-/// Words that must each occur in the id or host, in any case; null or blank for no text filter. A URL selects its exact host.
+/// Words that must each occur in the id, host, name or customer, in any case; null or blank for no text filter. A URL selects its
+/// exact host.
 /// </param>
 /// <param name="WithParked">Only subscriptions with parked events.</param>
 /// <param name="MinEvents">Only subscriptions with at least this many events, excluding cancelled subscriptions.</param>
@@ -176,7 +177,7 @@ public sealed record SubscriptionListFilter(
             .Select(typed => typed.Trim(Punctuation) is { Length: > 0 } trimmed ? trimmed : typed),
     ];
 
-    /// <summary>The words of <see cref="Text"/> that may occur anywhere in the id or host.</summary>
+    /// <summary>The words of <see cref="Text"/> that may occur anywhere in the id, host, name or customer.</summary>
     internal IEnumerable<string> Fragments => Words.Where(word => !IsUrl(word));
 
     /// <summary>The hosts that must match exactly, without the rest of a URL, which can be secret.</summary>
@@ -280,9 +281,14 @@ public sealed record SubscriptionListFilter(
 
         foreach (var word in Fragments)
         {
+            // Some databases ignore case only in ASCII, and a name can start with a letter such as Ä.
+            var capitalized = char.ToUpperInvariant(word[0]) + word[1..];
             rows = rows.Where(r =>
                 r.Row.Id.Contains(word, StringComparison.OrdinalIgnoreCase)
-                || r.Row.Host.Contains(word, StringComparison.OrdinalIgnoreCase));
+                || r.Row.Host.Contains(word, StringComparison.OrdinalIgnoreCase)
+                || r.Row.Customer!.Contains(word, StringComparison.OrdinalIgnoreCase)
+                || r.Row.Name!.Contains(word, StringComparison.OrdinalIgnoreCase)
+                || r.Row.Name!.Replace(capitalized, "") != r.Row.Name);
         }
 
         return rows;

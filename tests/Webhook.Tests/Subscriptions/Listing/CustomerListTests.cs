@@ -111,6 +111,27 @@ public sealed class CustomerListTests : IDisposable
         Assert.Equal(1, await _search.CountUncheckedAsync(new() { Type = "a_b" }));
     }
 
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite)]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task Pages_can_look_up_and_search_names_and_customers(string provider)
+    {
+        await OpenAsync(provider, Plain);
+        var table = new SubscriptionListTable(_database);
+        var names = new ListedNames(table);
+        Assert.Equal(default, await names.FindSettingsInUseAsync(default));
+
+        await table.UpsertAsync([Detailed with { Name = "Ärzte & HR 100%" }]);
+
+        Assert.Equal(new SettingsInUse(true, true, true), await names.FindSettingsInUseAsync(default));
+        Assert.Equal(new() { ["hr"] = "Ärzte & HR 100%" }, await names.ReadAsync(["hr", "plain", "unknown", "hr"], default));
+        foreach (var text in (string[])["ACM", "Ärzte", "ärzte acme", "%"])
+        {
+            Assert.Equal(["hr"], await ListAsync(new(Text: text)));
+        }
+    }
+
     private async Task OpenAsync(string provider, params SubscriptionListRow[] rows)
     {
         _database = await AnyDatabase.OpenAsync(provider, _folder);

@@ -65,6 +65,8 @@ public sealed record SettingsBaseline(IReadOnlyDictionary<string, string> Hashes
         var trustedCa = view.TrustedCa is null ? null : string.Concat(view.TrustedCa.Select(ca => ca.Pem));
         return
         [
+            Text("Name", view.Name, change.Name),
+            Text("Customer ID", view.Customer, change.Customer),
             Text("Callback URL", view.CallbackUrl, change.CallbackUrl) with
             {
                 Advice = setsAuthorization || setsHeader || authenticatesClient ? CheckCredentials : null,

@@ -18,6 +18,10 @@ public sealed record SettingsDraft(
     internal const string NotRestored =
         "Your unsaved settings were not restored, because the subscription was cancelled and created again.";
 
+    public string? Name { get; init; }
+
+    public string? Customer { get; init; }
+
     /// <summary>The edited transformations of other event types, by type.</summary>
     public IReadOnlyDictionary<string, string>? OtherTransformations { get; init; }
 

@@ -7,8 +7,17 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <summary>The model of the settings dialog. Converts its input into a <see cref="SettingsChange"/>.</summary>
 internal sealed class SettingsForm(SubscriptionView view)
 {
+    public const string NameHelp = "Optional. Shown instead of the ID in pages and emails, such as “HR system”.";
+
+    public const string CustomerHelp =
+        "Optional. Groups a customer's subscriptions, and lets the customer pause them. Can be changed, but not removed.";
+
     /// <summary>The settings against which a field counts as edited.</summary>
     public SubscriptionView Stored { get; private set; } = view;
+
+    public string Name { get; set; } = view.Name ?? "";
+
+    public string Customer { get; set; } = view.Customer ?? "";
 
     public string CallbackUrl { get; set; } = view.CallbackUrl;
 
@@ -46,6 +55,8 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     private SettingsChange Edits => SettingsChange.None with
     {
+        Name = IfEdited(Name, Stored.Name),
+        Customer = IfEdited(Customer, Stored.Customer),
         CallbackUrl = IfEdited(CallbackUrl, Stored.CallbackUrl),
         // OAuth and a static Authorization header are mutually exclusive.
         Authorization = OAuth.IsUsed ? default : Authorization.Change,
@@ -68,7 +79,10 @@ internal sealed class SettingsForm(SubscriptionView view)
         ?? Invalid("headers", FindHeaderProblem())
         ?? Invalid("client_certificate", ClientCertificate.Problem)
         ?? Invalid("trusted_ca", TrustedCa.Problem)
-        ?? Invalid("max_in_flight", ParsedMaxInFlight is null ? "Enter a whole number." : null);
+        ?? Invalid("max_in_flight", ParsedMaxInFlight is null ? "Enter a whole number." : null)
+        ?? Invalid("customer", RemovesCustomer ? "Enter a customer ID. The customer can be changed, but not removed." : null);
+
+    private bool RemovesCustomer => Stored.Customer is not null && InvisibleCharacters.Trim(Customer).Length == 0;
 
     /// <summary>The current input as a draft.</summary>
     public SettingsDraft Draft =>
@@ -80,6 +94,8 @@ internal sealed class SettingsForm(SubscriptionView view)
             IfEdited(ContactEmail, Stored.ContactEmail).Value,
             ParsedMaxInFlight == Stored.MaxInFlight ? null : MaxInFlight)
         {
+            Name = IfEdited(Name, Stored.Name).Value,
+            Customer = IfEdited(Customer, Stored.Customer).Value,
             OAuth = OAuth.Change.IsGiven || OAuth.ClientSecret.IsUndecided ? OAuth.Draft : null,
             OtherTransformations = Selection.Draft.Transformations.Where(edit => edit.Key != EventType.Lesson).ToDictionary(),
             EditsClientCertificate = ClientCertificate.IsEdited,
@@ -102,6 +118,8 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     public void Restore(SettingsDraft draft)
     {
+        Name = draft.Name ?? Name;
+        Customer = draft.Customer ?? Customer;
         CallbackUrl = draft.CallbackUrl ?? CallbackUrl;
         Authorization = SecretInput.From(draft.Authorization);
         RestoreTransformations(draft);
@@ -126,6 +144,8 @@ internal sealed class SettingsForm(SubscriptionView view)
     /// <summary>Shows the current value of each field that the user has not edited, and keeps all input.</summary>
     public void Rebase(SubscriptionView current)
     {
+        Name = Merge(Name, Stored.Name, current.Name);
+        Customer = Merge(Customer, Stored.Customer, current.Customer);
         CallbackUrl = Merge(CallbackUrl, Stored.CallbackUrl, current.CallbackUrl);
         Selection.Rebase(current.Selection);
         ContactEmail = Merge(ContactEmail, Stored.ContactEmail, current.ContactEmail);

@@ -50,10 +50,11 @@ public sealed record DeliveryStatus(
 
     /// <summary>
     /// Describes a view that has its problems, given its latest <paramref name="attempts"/> (newest first). There is always a
-    /// first entry, which leads the card.
+    /// first entry, which leads the card. Without <paramref name="isStaff"/>, the texts address the customer.
     /// </summary>
     public static IReadOnlyList<DeliveryStatus> From(
-        SubscriptionView view, IEnumerable<AttemptRecord> attempts, DeliveryPolicy policy, DateTimeOffset now)
+        SubscriptionView view, IEnumerable<AttemptRecord> attempts, DeliveryPolicy policy, DateTimeOffset now,
+        bool isStaff = false)
     {
         var next = EventReasons.Next(EventFilter.Undelivered, view, policy);
         if (view.Phase == Phase.Cancelled)
@@ -69,7 +70,7 @@ public sealed record DeliveryStatus(
             // A pause comes first, because it explains the queue.
             var intake = view.Full ? "" : "New events are queued until the queue is full.";
             DeliveryStatus stopped = view.Phase == Phase.Paused
-                ? new("quiet", "Delivery is paused", intake, next, Remedy.Resume)
+                ? NamePause(new("quiet", "Delivery is paused", intake, next, Remedy.Resume), view, isStaff)
                 : new("quiet", "Delivery is off", intake, next, Remedy.None);
             entries = [stopped, .. entries.Select(WithoutDelivery)];
         }
@@ -89,6 +90,32 @@ public sealed record DeliveryStatus(
         }
 
         return entries.Count > 0 ? entries : [Healthy(view)];
+    }
+
+    /// <summary>Says whose pause it is. Without a customer, a pause can only be an operator's.</summary>
+    private static DeliveryStatus NamePause(DeliveryStatus entry, SubscriptionView view, bool isStaff)
+    {
+        if (view.Customer is null)
+        {
+            return entry;
+        }
+
+        var (platform, customer) = isStaff ? ("an operator", "the customer") : ("the platform", "your organization");
+        return view.PausedBy switch
+        {
+            [PauseOwner.Operator] => entry with { Headline = $"{entry.Headline} by {platform}" },
+            [PauseOwner.Customer] => entry with
+            {
+                Headline = $"{entry.Headline} by {customer}",
+                Next = isStaff ? entry.Next : "Nothing is sent until you resume.",
+                Remedy = Remedy.None,
+            },
+            _ => entry with
+            {
+                Headline = $"{entry.Headline} by {customer} and by {platform}",
+                Next = isStaff ? entry.Next : "Nothing is sent until you resume, and the platform ends its own pause.",
+            },
+        };
     }
 
     /// <summary>Removes promises and advice that hold only while events are being delivered.</summary>

@@ -21,7 +21,8 @@ public sealed class TypeSelectionTests
 
     private static readonly TypeSelection Separate = default(TypeSelection).After(
         Types(Both).WithEntries(Entry(Course, OfCourses))
-            with { Filter = OfLessons.Filter, Transformation = OfLessons.Transformation });
+            with
+        { Filter = OfLessons.Filter, Transformation = OfLessons.Transformation });
 
     [Fact]
     public void A_list_that_unselects_lessons_must_say_so_unless_it_creates_the_subscription()

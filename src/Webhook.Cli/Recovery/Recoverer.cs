@@ -69,6 +69,7 @@ internal sealed class Recoverer(
         }
 
         await importer.ApplyAsync(_report.Plans, checkForChanges: false);
+        await RepeatCustomerPausesAsync();
         await erasure.RunAsync(input.Learners ?? [], _report);
         foreach (var change in history.Lost.Where(change => change.Subscription is not null))
         {
@@ -198,6 +199,18 @@ internal sealed class Recoverer(
             var dropped = await TrySendAsync(() => api.PostAsync($"{ApiPath.ForSubscription(id)}/drop", new { events }));
             _report.Dropped += dropped?.GetProperty("dropped").GetInt32() ?? 0;
             _report.Discarded.Add((id, events));
+        }
+    }
+
+    private async Task RepeatCustomerPausesAsync()
+    {
+        foreach (var (id, decision) in _decisions)
+        {
+            if (decision.CustomerPaused is { } isPaused)
+            {
+                var path = $"{ApiPath.ForSubscription(id)}/customer-pause";
+                await TrySendAsync(() => isPaused ? api.PostAsync(path) : api.DeleteAsync(path));
+            }
         }
     }
 

@@ -15,6 +15,9 @@ internal sealed record RestoreDecision(
     JsonObject? Row, IReadOnlyList<PauseReason> Reasons, bool ShouldBeActive, bool IsRowOutdated, bool RevokesLinks,
     bool MayHaveNewSecrets)
 {
+    /// <summary>Whether to begin or end the customer's pause after the import; null to do neither.</summary>
+    public bool? CustomerPaused { get; init; }
+
     /// <summary>The further reasons that planning the import has found.</summary>
     public IEnumerable<PauseReason> FindReasons(ImportPlan plan)
     {

@@ -37,6 +37,13 @@ internal sealed class RestoreRules(
 
     private Newer CustomerPauseOrder => Compare(change => change.Change is Create or CustomerPause or CustomerResume);
 
+    /// <summary>The customer's last pause (true) or resume (false), if only the audit log has it.</summary>
+    private bool? LostCustomerPause =>
+        _lost.FindLast(change => change.StartsOrEnds || change.Change is CustomerPause or CustomerResume)
+            is { StartsOrEnds: false } last && !IsInRow(last)
+            ? last.Change == CustomerPause
+            : null;
+
     public RestoreDecision Decide()
     {
         if (restored is { Cancelled: true } && LastLostStartOrEnd?.Change == RemoveCustomer && !IsActiveInExport)
@@ -51,7 +58,7 @@ internal sealed class RestoreRules(
         var imports = row is not null && !isRowOutdated && (newer == Newer.Export || _differences.Count == 0);
         var isUrlCurrent = isRowOutdated && !FindUnexplainedDifferences().Contains("callback_url");
         var newOwner = FindAuditedNewOwner() ?? (isUrlCurrent ? null : FindExportedNewOwner());
-        PauseReason?[] found = [newOwner, FindConflict(newer), FindUnexportedChanges(), FindUnexportedSecrets()];
+        PauseReason?[] found = [newOwner, FindConflict(newer), FindUnexportedChanges(imports), FindUnexportedSecrets()];
         List<PauseReason> reasons = [.. found.OfType<PauseReason>()];
         if (reasons.Count == 0 && (FindPauseConflict(imports) ?? FindCustomerPauseConflict(imports)) is { } conflict)
         {
@@ -67,7 +74,10 @@ internal sealed class RestoreRules(
         return new RestoreDecision(
             imports ? PrepareRow(pauses: reasons.Count > 0, hasFormerOwner) : null, reasons,
             ShouldBeActive: LastLostStartOrEnd is { } latest ? latest.Change == Create : IsActiveInExport && !isRowOutdated,
-            isRowOutdated, RevokesLinks: hasFormerOwner, MayHaveNewSecrets: !history.IsComplete || HasNewSecrets);
+            isRowOutdated, RevokesLinks: hasFormerOwner, MayHaveNewSecrets: !history.IsComplete || HasNewSecrets)
+        {
+            CustomerPaused = LostCustomerPause,
+        };
     }
 
     private JsonObject PrepareRow(bool pauses, bool hasFormerOwner)
@@ -89,7 +99,7 @@ internal sealed class RestoreRules(
         }
 
         // If the order is unknown, the difference must stay, so that a repeated run lists it too.
-        if (CustomerPauseOrder != Newer.Export)
+        if (CustomerPauseOrder != Newer.Export || LostCustomerPause is not null)
         {
             fields.Remove(ImportRow.CustomerPausedField);
         }
@@ -191,8 +201,11 @@ internal sealed class RestoreRules(
             : null;
     }
 
-    private PauseReason? FindUnexportedChanges()
+    private PauseReason? FindUnexportedChanges(bool imports)
     {
+        // A customer's pause is repeated, unless the customer is missing too.
+        var hasCustomer = restored?.Fields[CustomerRules.CustomerField] is not null
+            || (imports && row![CustomerRules.CustomerField] is not null);
         // Retry now is audited as a resume too, and changes nothing unless the subscription is paused.
         var isPaused = row is null || PauseOrder == Newer.Database
             ? restored?.Paused == true
@@ -209,8 +222,13 @@ internal sealed class RestoreRules(
             $"These changes may be missing, so check them: {string.Join("; ", names.Distinct())}.",
             DoubtsFilter: changes.Exists(change => change.Fields.Any(PauseReason.SelectsEvents)));
 
-        bool ChangesPause(AuditChange change) =>
-            change.Change is Pause or CustomerPause or CustomerResume || (change.Change == Resume && isPaused);
+        bool ChangesPause(AuditChange change) => change.Change switch
+        {
+            Pause => true,
+            Resume => isPaused,
+            CustomerPause or CustomerResume => !hasCustomer,
+            _ => false,
+        };
     }
 
     private bool IsInRow(AuditChange lost)
@@ -271,7 +289,7 @@ internal sealed class RestoreRules(
     {
         var isPaused = restored?.CustomerPaused == true;
         var differs = IsExported(ImportRow.CustomerPausedField, isPaused ? JsonValueKind.False : JsonValueKind.True);
-        if (!differs || CustomerPauseOrder == Newer.Database)
+        if (!differs || CustomerPauseOrder == Newer.Database || LostCustomerPause is not null)
         {
             return null;
         }

@@ -19,6 +19,7 @@ internal sealed record ModelSubscription(
     public JsonObject ToRow() => new()
     {
         ["id"] = "a",
+        ["customer"] = "acme",
         ["callback_url"] = Url,
         ["filter"] = Filter,
         ["headers_set"] = new JsonArray("X-Key"),
@@ -99,6 +100,11 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
             after = after.Change(state.CustomerPaused ? "customer pause" : "customer resume", at, By);
             after = after.Change(IsActive ? "authorization" : "create", at, By) with { State = state };
             after = state.Paused == wasPaused ? after : after.Change(state.Paused ? "pause" : "resume", at, By);
+        }
+
+        if (decision.CustomerPaused is { } isPaused)
+        {
+            after = after.Change(isPaused ? "customer pause" : "customer resume", at, By);
         }
 
         return (decision.Reasons.Count > 0 ? after.Change("pause", at, By) : after, decision);

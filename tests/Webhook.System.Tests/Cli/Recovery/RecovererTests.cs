@@ -40,6 +40,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         Assert.Equal(["changed-late", "dropped", "dropped-many", "returned", "transferred"], report.Paused);
         Assert.Equal(
             ["changed-late", "dropped", "dropped-many", "paused", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
+        Assert.Equal("Paused", await ReadAsync(node, "paused-late", "phase"));
+        Assert.Equal("Idle", await ReadAsync(node, "resumed-late", "phase"));
         Assert.Equal(["cancelled", "removed"], await InPhaseAsync(node, "Cancelled"));
         Assert.False((await node.GetAsync("/v1/subscriptions/removed")).GetProperty("authorization_set").GetBoolean());
         Assert.DoesNotContain("removed", report.Reasons.Keys);
@@ -336,6 +338,9 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
                 "dropped", "dropped-many", "dropped-old", "erased", "changed-late", "removed"
             ];
             await Task.WhenAll(existing.Select(id => PutAsync(id, new { callback_url = OldUrl, authorization = "Bearer old" })));
+            await PutAsync("paused-late", new { callback_url = OldUrl, customer = "acme" });
+            await PutAsync("resumed-late", new { callback_url = OldUrl, customer = "acme" });
+            await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/resumed-late/customer-pause");
             await PutAsync("lessons-again", new { callback_url = OldUrl, event_types = "lesson.completed,course.completed" });
             await Task.WhenAll(node.SendAsync("dropped", "before-backup"), node.SendAsync("dropped", "kept"), node.SendAsync("returned", "held"));
             await node.SendAsync("dropped-old", "before-backup");
@@ -359,6 +364,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             CsvExport = await ExportAsync(withSecrets: false, isJson: false);
             (ExportWithoutSecrets, Export) = (await ExportAsync(withSecrets: false), await ExportAsync(withSecrets: true));
             await PutAsync("changed-late", new { callback_url = NewUrl });
+            await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/paused-late/customer-pause");
+            await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/resumed-late/customer-pause");
             await PutAsync("came-and-went", new { callback_url = NewUrl });
             await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/came-and-went");
             await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/came-and-went/remove");

@@ -88,6 +88,14 @@ public sealed class RestoreRulesTests
         Assert.Equal(corrected.State?.CustomerPaused, repeated.State?.CustomerPaused);
     });
 
+    [Fact]
+    [Trait("Category", "Gate")]
+    public void A_customers_pause_or_resume_after_the_export_is_repeated_without_the_operators_pause() => Assert.All(
+        FarApart.Where(incident => incident is { Log: { }, Steps: ["backup", "export", ..] or ["export", "backup", ..] }
+            && incident.Steps[2..].All(step => step.StartsWith("customer", StringComparison.Ordinal))),
+        incident => Assert.Equal(
+            incident.Newest.State, incident.Backup.Recover(incident.Export, incident.Log, FirstRun).After.State));
+
     [Theory]
     [InlineData("callback_url", "filter")]
     [InlineData("cancel", "filter")]

@@ -68,6 +68,21 @@ public sealed class CustomerApiTests(SharedNode shared) : IClassFixture<SharedNo
         Assert.Equal((HttpStatusCode.UnprocessableEntity, "customer"), (status, problem.GetProperty("field").GetString()));
     }
 
+    [Fact]
+    public async Task Only_a_valid_move_to_another_customer_revokes_the_portal_links()
+    {
+        var revocations = _node.Services.GetRequiredService<LinkRevocations>();
+        await PutAsync(Id, new { callback_url = Url });
+        await PutAsync(Id, new { customer = _customer });
+        await PutAsync(Id, new { customer = $" {_customer} " });
+        var (status, _) = await _node.CallAsync(HttpMethod.Put, Path, """{"customer":"globex","callback_url":"none"}""");
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, 0), (status, await revocations.ReadAsync(Id)));
+
+        await PutAsync(Id, new { customer = "globex" });
+
+        Assert.NotEqual(0, await revocations.ReadAsync(Id));
+    }
+
     [Theory]
     [InlineData("POST", "resume", "customer")]
     [InlineData("DELETE", "customer-pause", "operator")]

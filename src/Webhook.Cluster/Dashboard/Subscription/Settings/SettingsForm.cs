@@ -10,7 +10,7 @@ internal sealed class SettingsForm(SubscriptionView view)
     public const string NameHelp = "Optional. Shown instead of the ID in pages and emails, such as “HR system”.";
 
     public const string CustomerHelp =
-        "Optional. Groups a customer's subscriptions, and lets the customer pause them. Can be changed, but not removed.";
+        "Optional. Groups a customer's subscriptions, and lets the customer pause them. A change revokes portal links.";
 
     /// <summary>The settings against which a field counts as edited.</summary>
     public SubscriptionView Stored { get; private set; } = view;

@@ -10,7 +10,7 @@ using Webhook.Tests.Outbox;
 namespace Webhook.Tests.Documentation;
 
 /// <summary>Runs the guide's sample with only an application key.</summary>
-public sealed class SelfServiceGuideTests(ApplicationNode fixture) : IClassFixture<ApplicationNode>, IAsyncLifetime
+public sealed class SelfServiceGuideTests(ApplicationNode fixture) : IClassFixture<ApplicationNode>, IAsyncLifetime, IDisposable
 {
     private static readonly Page Guide = Manual.Pages.Single(page => page.Name == Path.Combine("docs", "self-service.md"));
     private static readonly string Sample = Repository.Read("docs", "samples", "self-service", "settings.mjs");
@@ -48,8 +48,9 @@ public sealed class SelfServiceGuideTests(ApplicationNode fixture) : IClassFixtu
         await _process.WaitForExitAsync();
         _process.Dispose();
         await _endpoint.DisposeAsync();
-        _folder.Dispose();
     }
+
+    public void Dispose() => _folder.Dispose();
 
     [Fact]
     public async Task A_customer_adds_pauses_opens_and_deletes_endpoints_and_each_gets_the_lesson()
@@ -105,10 +106,14 @@ public sealed class SelfServiceGuideTests(ApplicationNode fixture) : IClassFixtu
     }
 
     [Fact]
-    public async Task The_scheduled_job_deletes_only_an_endpoint_that_returns_410()
+    public async Task The_scheduled_job_deletes_only_an_endpoint_that_returns_410_and_is_not_paused()
     {
         await using var gone = await ScriptedEndpoint.StartAsync(_ => 410);
-        string[] ids = [await AddAsync(Acme, "HR", "kept"), await AddAsync(Acme, "Zapier", "gone", gone)];
+        string[] ids =
+        [
+            await AddAsync(Acme, "HR", "kept"), await AddAsync(Acme, "Zapier", "gone", gone),
+            await AddAsync(Acme, "Warehouse", "moving", gone),
+        ];
         foreach (var id in ids)
         {
             await _node.SendAsync(id, "event-1");
@@ -118,12 +123,13 @@ public sealed class SelfServiceGuideTests(ApplicationNode fixture) : IClassFixtu
                 "there was an attempt");
         }
 
+        await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{ids[2]}/customer-pause");
         var job = Guide.CodeIn("js").Single();
         using var run = await StartAsync(
             $"{Sample} const customer = 'acme'; for (const id of listIds(customer)) {{ {job} }} process.exit();");
         await run.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(1));
 
-        Assert.Equal(("Idle", "Cancelled"), (await PhaseOfAsync(ids[0]), await PhaseOfAsync(ids[1])));
+        Assert.Equal("Idle Cancelled Paused", string.Join(' ', await Task.WhenAll(ids.Select(PhaseOfAsync))));
     }
 
     [Theory]

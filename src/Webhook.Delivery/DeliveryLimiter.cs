@@ -377,7 +377,7 @@ internal sealed class DeliveryLimiter : IDisposable
         UpdateHeads(permit.Host);
     }
 
-    private void Release(DeliveryPermit permit)
+    private static void Release(DeliveryPermit permit)
     {
         permit.Node.List!.Remove(permit.Node);
         permit.Host.Held--;

@@ -44,7 +44,7 @@ internal sealed class SuggestedRequest(TypeSelection old, SettingsChange change)
 
         if (entries.Count > 0)
         {
-            request[Field] = new JsonObject(entries.Select(entry => KeyValuePair.Create(entry.Key, ToJson(entry.Value))));
+            request[Field] = new JsonObject(entries.ToDictionary(entry => entry.Key, JsonNode? (entry) => ToJson(entry.Value)));
         }
 
         return request.ToJsonString(SelectionRules.Json);
@@ -62,7 +62,7 @@ internal sealed class SuggestedRequest(TypeSelection old, SettingsChange change)
         }
     }
 
-    private static JsonNode? ToJson(TypeExpressions? entry) =>
+    private static JsonObject? ToJson(TypeExpressions? entry) =>
         entry is null ? null : new JsonObject { [FilterField] = entry.Filter, [TransformationField] = entry.Transformation };
 
     private TypeExpressions Suggest(string type)

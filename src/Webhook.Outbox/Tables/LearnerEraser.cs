@@ -193,7 +193,7 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
     /// One row per transaction cannot deadlock with the dispatcher. The payload is compared because another event can take the
     /// id after the id sequence was reset.
     /// </summary>
-    private Task DeleteAsync(LearnerRow row, CancellationToken cancellation) => database.WriteAsync(
+    private Task<int> DeleteAsync(LearnerRow row, CancellationToken cancellation) => database.WriteAsync(
         sql => $"DELETE FROM {row.Table} WHERE id = @id AND {sql.TruncatedPayload} = @payload",
         [("id", row.Id), ("payload", row.TruncatedPayload)], cancellation);
 

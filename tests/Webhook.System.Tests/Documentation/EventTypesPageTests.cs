@@ -135,7 +135,7 @@ public sealed class EventTypesPageTests : IDisposable
 
         Assert.Equal("755\n644\n", await _shell.RunAsync($"stat --format %a event-types event-types/{Example}"));
         Assert.Matches(
-            @"--volume ""\$PWD/event-types:([^:]+):ro"" --env Webhook__EventTypesPath=\1\n", Guide.CodeIn("text").First());
+            @"--volume ""\$PWD/event-types:([^:]+):ro"" --env Webhook__EventTypesPath=\1\n", Guide.CodeIn("text")[0]);
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class EventTypesPageTests : IDisposable
 
         var output = await _shell.RunAsync($"{Block("webhook event types check").TrimEnd()} || echo failed");
 
-        Assert.Contains(Regex.Replace(Guide.CodeIn("text").Last(), "  +", "\t"), output, StringComparison.Ordinal);
+        Assert.Contains(Regex.Replace(Guide.CodeIn("text")[^1], "  +", "\t"), output, StringComparison.Ordinal);
         Assert.Contains("failed", output, StringComparison.Ordinal);
     }
 

@@ -12,7 +12,7 @@ public sealed class MixedVersionCustomerTests(SharedPostgres postgres) : IClassF
 
     private MixedCluster _cluster = null!;
 
-    private INode Current => _cluster.Current;
+    private LocalNode Current => _cluster.Current;
 
     public async Task InitializeAsync()
     {

@@ -21,9 +21,9 @@ public sealed class MixedVersionExpressionTests(SharedPostgres postgres) : IClas
     private MixedCluster _cluster = null!;
     private ScriptedEndpoint _endpoint = null!;
 
-    private INode Previous => _cluster.Previous;
+    private NodeProcess Previous => _cluster.Previous;
 
-    private INode Current => _cluster.Current;
+    private LocalNode Current => _cluster.Current;
 
     public async Task InitializeAsync()
     {
@@ -140,7 +140,7 @@ public sealed class MixedVersionExpressionTests(SharedPostgres postgres) : IClas
         await Current.PutSubscriptionAsync("a", SelectionFields.Names.ToDictionary(name => name, name => view[name]));
 
         using var folder = new TempFolder();
-        var imports = exports.SelectMany(export => new[] { (Current, export), (Previous, export) })
+        var imports = exports.SelectMany(export => new (INode, string)[] { (Current, export), (Previous, export) })
             .Append((Current, await ExportAsync(Current, isJson: true)));
         foreach (var (node, export) in imports)
         {

@@ -19,7 +19,7 @@ public sealed class MixedVersionTests(SharedPostgres postgres) : IClassFixture<S
 
     private INode Previous => _cluster.Previous;
 
-    private INode Current => _cluster.Current;
+    private LocalNode Current => _cluster.Current;
 
     public async Task InitializeAsync() => _cluster = await MixedCluster.StartAsync(await postgres.NewDatabaseAsync());
 

@@ -179,7 +179,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     private sealed class HeldPosts(HashSet<string> storedUrls) : IWebhookPoster
     {
         private readonly TaskCompletionSource _allowed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private IWebhookPoster _poster = null!;
+        private WebhookHttpClient _poster = null!;
 
         public ConcurrentBag<(string Subscription, string EventId)> Started { get; } = [];
 

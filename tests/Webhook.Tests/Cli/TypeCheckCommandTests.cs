@@ -6,7 +6,7 @@ using Webhook.Cluster.Catalog;
 namespace Webhook.Tests.Cli;
 
 /// <summary>Tests and checks of event types, on a node whose catalog has only <see cref="Course"/>.</summary>
-public sealed class TypeCheckCommandTests : IAsyncLifetime
+public sealed class TypeCheckCommandTests : IAsyncLifetime, IDisposable
 {
     private const string Lesson = "lesson.completed";
     private const string Course = "course.completed";
@@ -29,8 +29,9 @@ public sealed class TypeCheckCommandTests : IAsyncLifetime
     {
         await _node.DisposeAsync();
         await _endpoint.DisposeAsync();
-        _catalog.Dispose();
     }
+
+    public void Dispose() => _catalog.Dispose();
 
     [Fact]
     public async Task Each_type_is_sent_with_its_own_transformation_and_one_without_an_example_is_not_tried()

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 

@@ -1,11 +1,8 @@
 using System.Text.RegularExpressions;
 using Webhook.Cluster.Dashboard.Docs;
 using Webhook.Cluster.Mail;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Delivery;
-using Webhook.Delivery.Transformations;
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Dashboard.Docs;
 

@@ -1,4 +1,3 @@
-using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscription;

@@ -50,7 +50,7 @@ public sealed class BodyLimitTests(SharedNode shared) : IClassFixture<SharedNode
     {
         "SendEvents" or "ReplayEvents" or "DropEvents" or "ResolveRejections" => 1024 * 1024,
         "HandOverEvent" or "SendTypedEvent" => 256 * 1024,
-        "PutSubscription" or "ValidateSettings" or "DryRunSettings" => (160 + 1024) * 1024,
+        "PutSubscription" or "ValidateSettings" or "DryRunSettings" => 1024 * 1024,
         _ => 64 * 1024,
     };
 

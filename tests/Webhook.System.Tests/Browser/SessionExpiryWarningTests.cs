@@ -47,6 +47,8 @@ public sealed class SessionExpiryWarningTests(DashboardCluster cluster, Chromium
         await Window.AssertAccessibleAsync();
         await Window.ShootAsync("session-expiry", isWhole: false);
         await Window.Page.Keyboard.PressAsync("Shift+Tab");
+        await Expect(Window.Labelled("Name")).ToBeFocusedAsync();
+        await Window.Page.Keyboard.PressAsync("Shift+Tab");
         await Expect(StaySignedIn.And(Window.Page.Locator("[role=dialog] *"))).ToBeFocusedAsync();
         await Window.Page.RunAndWaitForResponseAsync(() => Window.Page.Keyboard.PressAsync("Enter"), "**/_blazor/negotiate*");
 

@@ -183,6 +183,8 @@ public sealed class DistanceTests(DashboardCluster cluster, Chromium chromium) :
             await PressAsync("Shift+Tab");
             await Expect(Button("Save")).ToBeFocusedAsync();
             await PressAsync("Tab");
+            await Expect(Window.Labelled("Name")).ToBeFocusedAsync();
+            await PressAsync("Tab");
             await PressAsync("ControlOrMeta+A");
             await TypeAsync("ftp://a");
             await PressAsync("Enter");

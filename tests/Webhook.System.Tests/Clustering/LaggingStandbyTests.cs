@@ -72,6 +72,8 @@ public sealed class LaggingStandbyTests : IAsyncLifetime, IDisposable
         await Node.CommandAsync("dropping", "pause");
         await SendAsync("before", Customers);
         await SendAsync("erased-before", ["erasing"], ErasedLearner);
+        // The first export creates the key of the fingerprints, which then show whether the secrets were repaired.
+        await ReadSettingsAsync();
         var failOver = await database.FallBehindAsync();
 
         await MakeEveryKindOfChangeAsync();

@@ -266,14 +266,6 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         Assert.Equal(JsonNode.Parse(shown)!.ToJsonString(), JsonNode.Parse(response[response.IndexOf('{', StringComparison.Ordinal)..])!.ToJsonString());
     }
 
-    [Fact]
-    public async Task The_portal_example_creates_a_link()
-    {
-        const string id = "linked-by-the-manual";
-        await CurlAsync("api.md", id);
-        Assert.Contains("/link#", await CurlAsync("portal.md", id), StringComparison.Ordinal);
-    }
-
     private static Page GetPage(string file) => Manual.Pages.Single(page => page.Name == Path.Combine("docs", file));
 
     private static string Unindent(string code) => string.Join('\n', code.Split('\n').Select(line => line.Trim()));

@@ -10,7 +10,7 @@ namespace Webhook.Tests.Documentation;
 /// <summary>Runs the manual's exports of past results, and reads their files as the import does.</summary>
 public sealed class HistoryExportTests
 {
-    private const string Name = "Zoë \"Z\" O'Neil \\ K\\u00f6ln\t😀";
+    private const string Name = "Zoë \"Z\" O'Neil \\ CORP\\nina\t😀";
 
     [Theory]
     [InlineData("postgres", "PGCLIENTENCODING=UTF8 psql")]

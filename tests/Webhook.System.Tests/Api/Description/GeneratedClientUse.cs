@@ -28,7 +28,7 @@ public static class GeneratedClientUse
             (changed.Callback_url, changed.Authorization_set, changed.Max_in_flight, Assert.Single(changed.Headers_set)));
         Assert.Equal(callbackUrl, (await client.ConfirmSubscriptionAsync(Id)).Callback_url);
         await client.ValidateSettingsAsync(Id, new PutBody { Callback_url = callbackUrl });
-        var exported = Assert.Single((await client.ExportSubscriptionsAsync(null)).Subscriptions, s => s.Id == Id);
+        var exported = Assert.Single((await client.ExportSubscriptionsAsync(null, null)).Subscriptions, s => s.Id == Id);
         Assert.Equal(callbackUrl, exported.Callback_url);
         Assert.False((await client.CheckExportAsync(Id, exported.Fingerprint, new PutBody())).Changed);
         var secrets = Assert.Single((await client.ExportSubscriptionsWithSecretsAsync(null)).Subscriptions, s => s.Id == Id).Encrypted_secrets;

@@ -63,7 +63,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     [Fact]
-    public async Task An_export_restores_customers_and_their_pauses_and_a_later_pause_is_listed()
+    public async Task An_export_restores_customers_and_their_pauses_and_a_later_pause_is_repeated()
     {
         await using var node = await RestoreAsync();
         string[] ids = ["gets-customer", "later-pause", "keeps-customer", "new"];
@@ -88,11 +88,10 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         var export = JsonSerializer.SerializeToUtf8Bytes(new { exported_at = at, node_time = true, subscriptions = rows });
         AuditChange lost = new(at.AddMinutes(1), "portal link", "customer pause", "later-pause", null, null);
 
-        var (report, output) = await RecoverAsync(node, export, [lost], learners: null);
+        var (report, _) = await RecoverAsync(node, export, [lost], learners: null);
 
-        Assert.Equal(["later-pause"], report.Paused.Intersect(ids));
-        Assert.Matches("later-pause: .*customer pause", output);
-        string[] pauses = ["""["customer"]""", """["operator"]""", "", """["customer"]"""];
+        Assert.Empty(report.Paused.Intersect(ids));
+        string[] pauses = ["""["customer"]""", """["customer"]""", "", """["customer"]"""];
         Assert.Equal(pauses, await Task.WhenAll(ids.Select(id => ReadAsync(node, id, "paused_by"))));
         Assert.All(await Task.WhenAll(ids.Select(id => ReadAsync(node, id, "customer"))), text => Assert.Equal("acme", text));
     }

@@ -17,7 +17,8 @@ public sealed class BodyLimitTests(SharedNode shared) : IClassFixture<SharedNode
             {
                 var name = operation.Value.GetProperty("operationId").GetString()!;
                 var method = HttpMethod.Parse(operation.Name);
-                var path = route.Name.Replace("{id}", "body-limit-1", StringComparison.Ordinal);
+                var path = route.Name.Replace("{id}", "body-limit-1", StringComparison.Ordinal)
+                    + (name == "CheckExport" ? $"?fingerprint=fp-{0:x16}-{0:x16}" : "");
 
                 Assert.False(await IsTooLargeAsync(method, path, LimitOf(name)), name);
                 Assert.True(await IsTooLargeAsync(method, path, LimitOf(name) + 1), name);
@@ -50,7 +51,7 @@ public sealed class BodyLimitTests(SharedNode shared) : IClassFixture<SharedNode
     {
         "SendEvents" or "ReplayEvents" or "DropEvents" or "ResolveRejections" => 1024 * 1024,
         "HandOverEvent" or "SendTypedEvent" => 256 * 1024,
-        "PutSubscription" or "ValidateSettings" or "DryRunSettings" => 1024 * 1024,
+        "PutSubscription" or "ValidateSettings" or "DryRunSettings" or "CheckExport" => 1024 * 1024,
         _ => 64 * 1024,
     };
 

@@ -91,7 +91,17 @@ internal static class CustomerSettings
     }
 
     /// <summary>The body includes its nulls, so that the PUT removes the settings of another kind.</summary>
-    public static JsonNode ToPutBody(SubscriptionSettings settings) => JsonSerializer.SerializeToNode(ToFields(settings))!;
+    public static JsonNode ToPutBody(SubscriptionSettings settings)
+    {
+        var body = JsonSerializer.SerializeToNode(ToFields(settings))!.AsObject();
+        // compat: 0.22. That release refuses the field, and is the baseline for lessons.
+        if (settings.EventTypes is null)
+        {
+            body.Remove("expressions");
+        }
+
+        return body;
+    }
 
     private static object ToFields(SubscriptionSettings settings) => new
     {

@@ -68,6 +68,8 @@ public sealed class ImportFileTests
     [InlineData("id;authorization\r\na; \"Token token=\"hunter2\"\"\r\n", 2, "quotes")]
     [InlineData("id\tauthorization\tpaused\na\t\"Token token=\\\"hunter2\\\"\"\tno\n", 2, "authorization: The cell's quotes")]
     [InlineData("id,authorization\na,\"hunter2\" x\n", 2, "quotes")]
+    [InlineData("id,name,authorization\n\na,12\" disc,\"hunter2\" x\n", 3, "authorization: The cell's quotes")]
+    [InlineData("sep=§\nid§authorization\na§hunter2\n", 1, "separator")]
     [InlineData("id,authorization\na,\"hunter2\"\"\n", 2, "quotes")]
     [InlineData("id,authorization\na,\"", 2, "quotes")]
     [InlineData("id,secret,\"authorization\na,,hunter2", 1, "quotes")]

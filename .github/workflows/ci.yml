@@ -38,7 +38,7 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - uses: mamba-org/setup-micromamba@v3
@@ -126,7 +126,7 @@ jobs:
             exit 1
           fi
           echo "VERSION=$version" >>"$GITHUB_ENV"
-      - run: .ci/release
+      - run: .ci/release --strict
       - uses: actions/upload-artifact@v7
         with:
           name: release-${{ env.VERSION }}
@@ -138,6 +138,7 @@ jobs:
         run: >-
           docker buildx build --file docker/Dockerfile --platform linux/amd64,linux/arm64 --tag "webhook-actors:$VERSION"
           --output "type=oci,dest=$RUNNER_TEMP/webhook-actors.tar" .
+      - run: .ci/check-runtime --strict "$RUNNER_TEMP/webhook-actors.tar"
       - uses: actions/upload-artifact@v7
         with:
           name: image-${{ env.VERSION }}

@@ -1,17 +1,17 @@
-using DevLab.JmesPath.Expressions;
-
 namespace Webhook.Delivery.Transformations;
 
 /// <summary>
 /// Finds the fields of an example that an expression reads. It follows every branch of the syntax tree, because real events take
 /// branches that the example does not. A field that becomes part of the result is read with all its own fields.
 /// </summary>
-internal sealed class FieldReads
+internal sealed class FieldReads : ExpressionWalker<FieldReads.Value>
 {
     private readonly HashSet<ExampleField> _read = [];
 
     /// <summary>A pipe that repeats <c>@</c> reaches the same parts very many times.</summary>
     private readonly HashSet<object> _returned = [];
+
+    protected override Value Other { get; } = new([], []);
 
     public static IReadOnlySet<ExampleField> Find(MeteredExpression expression, ExampleField example)
     {
@@ -20,55 +20,14 @@ internal sealed class FieldReads
         return reads._read;
     }
 
-    private static Value Combine(params IReadOnlyCollection<Value> values) => new(
-        [.. values.SelectMany(value => value.Fields)], [.. values.SelectMany(value => value.Objects)]);
+    protected override Value Combine(params Value[] parts) => new(
+        [.. parts.SelectMany(part => part.Fields)], [.. parts.SelectMany(part => part.Objects)]);
 
-    private Value Visit(MeteredExpression node, Value current)
-    {
-        var operands = node.Operands;
-        switch (node.Inner)
-        {
-            case JmesPathIdentifier identifier:
-                return Select(current, name => name == identifier.Name);
-            case JmesPathCurrentNodeExpression:
-                return current;
-            case PathStep or JmesPathPipeExpression:
-                return Visit(operands[1], Visit(operands[0], current));
-            case JmesPathHashWildcardProjection:
-                return Select(current, _ => true);
-            case JmesPathIndex or JmesPathProjection:
-                VisitAll(operands, current);
-                return current;
-            case JmesPathMultiSelectList or JmesPathOrExpression:
-                return Combine(VisitAll(operands, current));
-            case JmesPathMultiSelectHash:
-                return new Value([], [node.Keys.Zip(VisitAll(operands, current)).ToDictionary(StringComparer.Ordinal)]);
-            case JmesPathAndExpression:
-                // The left side is the result only if it is false or empty.
-                return VisitAll(operands, current)[1];
-            case JmesPathFunctionExpression:
-                return VisitFunction(node, current);
-            default:
-                VisitAll(operands, current);
-                return Value.Other;
-        }
-    }
+    protected override Value SelectField(Value parent, string name) => Select(parent, key => key == name);
 
-    private Value[] VisitAll(MeteredExpression[] nodes, Value current) => Array.ConvertAll(nodes, node => Visit(node, current));
+    protected override Value SelectAll(Value parent) => Select(parent, _ => true);
 
-    private Value VisitFunction(MeteredExpression node, Value current)
-    {
-        var arguments = Combine(VisitAll([.. node.Operands.Where(operand => !operand.IsExpressionType)], current));
-        // A function applies an &expression to each item of its other argument.
-        var applied = VisitAll([.. node.Operands.Where(operand => operand.IsExpressionType)], arguments);
-        return node.Name switch
-        {
-            "map" => Combine(applied),
-            "values" => Select(arguments, _ => true),
-            "keys" or "contains" or "starts_with" or "ends_with" or "length" or "type" or "to_number" => Value.Other,
-            _ => arguments,
-        };
-    }
+    protected override Value CreateObject(Dictionary<string, Value> fields) => new([], [fields]);
 
     private Value Select(Value parent, Func<string, bool> matches)
     {
@@ -83,20 +42,16 @@ internal sealed class FieldReads
     {
         foreach (var field in value.Fields.Where(_returned.Add))
         {
-            Return(Select(new Value([field], []), _ => true));
+            Return(SelectAll(new Value([field], [])));
         }
 
         foreach (var properties in value.Objects.Where(_returned.Add))
         {
-            Return(Combine(properties.Values));
+            Return(Combine([.. properties.Values]));
         }
     }
 
-    /// <summary>What a node can evaluate to. A list counts as any of its items, and JSON text as its value.</summary>
     /// <param name="Fields">Fields of the example.</param>
     /// <param name="Objects">Objects that the expression has built.</param>
-    private sealed record Value(HashSet<ExampleField> Fields, HashSet<Dictionary<string, Value>> Objects)
-    {
-        public static readonly Value Other = new([], []);
-    }
+    internal sealed record Value(HashSet<ExampleField> Fields, HashSet<Dictionary<string, Value>> Objects);
 }

@@ -1,4 +1,3 @@
-using DevLab.JmesPath.Expressions;
 using Webhook.Messages;
 
 namespace Webhook.Delivery.Transformations;
@@ -7,9 +6,11 @@ namespace Webhook.Delivery.Transformations;
 /// Finds out whether an expression reads the event's own field <c>type</c>, by following the event through the syntax tree. Each
 /// node is visited once, so an actor can afford it. In doubt, the field counts as read.
 /// </summary>
-internal sealed class TypeFieldAnalysis
+internal sealed class TypeFieldAnalysis : ExpressionWalker<TypeFieldAnalysis.Value>
 {
     private bool _readsType;
+
+    protected override Value Other { get; } = new(0);
 
     /// <summary>False if the expression is invalid.</summary>
     public static bool ReadsType(string expression)
@@ -24,10 +25,30 @@ internal sealed class TypeFieldAnalysis
         return analysis._readsType;
     }
 
-    /// <summary>A value that is made of all <paramref name="parts"/>.</summary>
-    private static Value Combine(params Value[] parts) => new(parts.Aggregate(0UL, (depths, part) => depths | part.EventDepths));
+    protected override Value Combine(params Value[] parts) =>
+        new(parts.Aggregate(0UL, (depths, part) => depths | part.EventDepths));
 
-    private static Value Merge(Value[] objects)
+    protected override Value SelectField(Value parent, string name)
+    {
+        var built = parent.Fields?.GetValueOrDefault(name);
+        _readsType |= parent.MayBeEvent && name == EventType.Field && built is null;
+        return built ?? parent.Unnest();
+    }
+
+    protected override Value SelectAll(Value parent) => parent.Unnest();
+
+    protected override Value CreateObject(Dictionary<string, Value> fields) =>
+        Combine([.. fields.Values]).Nest() with { Fields = fields };
+
+    protected override Value Call(string? function, Value[] arguments) => function switch
+    {
+        "merge" => Merge(arguments),
+        "items" => Combine(arguments).Unnest(),
+        "group_by" or "from_items" => Combine(arguments).Nest(),
+        _ => Combine(arguments),
+    };
+
+    private Value Merge(Value[] objects)
     {
         var fields = new Dictionary<string, Value>(StringComparer.Ordinal);
         foreach (var part in objects)
@@ -47,73 +68,12 @@ internal sealed class TypeFieldAnalysis
         return Combine(objects) with { Fields = fields };
     }
 
-    private Value Visit(MeteredExpression node, Value current)
-    {
-        var operands = node.Operands;
-        switch (node.Inner)
-        {
-            case JmesPathIdentifier identifier:
-                return Select(current, identifier.Name);
-            case JmesPathCurrentNodeExpression:
-                return current;
-            case PathStep or JmesPathPipeExpression:
-                return Visit(operands[1], Visit(operands[0], current));
-            case JmesPathHashWildcardProjection:
-                return current.Unnest();
-            case JmesPathIndex or JmesPathProjection:
-                VisitAll(operands, current);
-                return current;
-            case JmesPathMultiSelectList or JmesPathOrExpression:
-                return Combine(VisitAll(operands, current));
-            case JmesPathMultiSelectHash:
-                var values = VisitAll(operands, current);
-                return Combine(values).Nest() with { Fields = node.Keys.Zip(values).ToDictionary(StringComparer.Ordinal) };
-            case JmesPathAndExpression:
-                // The left side is the result only if it is false or empty.
-                return VisitAll(operands, current)[1];
-            case JmesPathFunctionExpression:
-                return VisitFunction(node, current);
-            default:
-                VisitAll(operands, current);
-                return Value.Other;
-        }
-    }
-
-    private Value[] VisitAll(MeteredExpression[] nodes, Value current) => Array.ConvertAll(nodes, node => Visit(node, current));
-
-    private Value VisitFunction(MeteredExpression node, Value current)
-    {
-        var arguments = VisitAll([.. node.Operands.Where(operand => !operand.IsExpressionType)], current);
-        var all = Combine(arguments);
-        // A function applies an &expression to each item of its other argument.
-        var applied = VisitAll([.. node.Operands.Where(operand => operand.IsExpressionType)], all);
-        return node.Name switch
-        {
-            "merge" => Merge(arguments),
-            "map" => Combine(applied),
-            "values" or "items" => all.Unnest(),
-            "group_by" or "from_items" => all.Nest(),
-            "keys" or "contains" or "starts_with" or "ends_with" or "length" or "type" or "to_number" => Value.Other,
-            _ => all,
-        };
-    }
-
-    private Value Select(Value parent, string name)
-    {
-        var built = parent.Fields?.GetValueOrDefault(name);
-        _readsType |= parent.MayBeEvent && name == EventType.Field && built is null;
-        return built ?? parent.Unnest();
-    }
-
-    /// <summary>What a node can evaluate to. A list counts as any of its items, and JSON text as its value.</summary>
     /// <param name="EventDepths">Bit n is set if the whole event may be n objects deep. The last bit means any depth.</param>
-    private sealed record Value(ulong EventDepths)
+    internal sealed record Value(ulong EventDepths)
     {
         private const ulong AnyDepth = 1UL << 63;
 
         public static readonly Value Event = new(1);
-
-        public static readonly Value Other = new(0);
 
         /// <summary>The fields that the expression has given this object.</summary>
         public Dictionary<string, Value>? Fields { get; init; }

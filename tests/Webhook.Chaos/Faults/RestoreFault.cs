@@ -73,15 +73,17 @@ internal sealed class RestoreFault(DatabasePair database, NodeFleet fleet, Outbo
         var start = new ProcessStartInfo(words[0], words[1..])
         {
             RedirectStandardOutput = true,
+            RedirectStandardError = true,
             Environment = { ["WEBHOOK_URL"] = $"{setup.Url}", ["WEBHOOK_KEY"] = setup.OperatorKey, ["no_proxy"] = "*" },
         };
-        using var process = Process.Start(start)!;
-        await File.WriteAllTextAsync(file, await process.StandardOutput.ReadToEndAsync(cancellation), cancellation);
-        await process.WaitForExitAsync(cancellation);
-        if (process.ExitCode != 0)
+        var run = await Process.RunAndCaptureTextAsync(start, cancellation);
+        if (run.ExitStatus.ExitCode != 0)
         {
-            throw new InvalidOperationException($"{string.Join(' ', command)} exited with code {process.ExitCode}.");
+            throw new InvalidOperationException(
+                $"{string.Join(' ', command)} exited with code {run.ExitStatus.ExitCode}: {run.StandardError}");
         }
+
+        await File.WriteAllTextAsync(file, run.StandardOutput, cancellation);
     }
 
     /// <summary>No subscription has changed since the backup, so a recovery that pauses one leaves its events undelivered.</summary>

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Runtime.InteropServices;
 using Npgsql;
 using Webhook.Harness.Nodes;
 using Webhook.Harness.Waiting;
@@ -90,7 +91,7 @@ public sealed class PgBouncer : IAsyncDisposable
     /// <summary>Stops PgBouncer, which closes its connections.</summary>
     public async ValueTask DisposeAsync()
     {
-        _process.Send(Signal.Terminate);
+        _process.Signal(PosixSignal.SIGTERM);
         using (var timeout = new CancellationTokenSource(StartTimeout))
         {
             await _process.WaitForExitAsync(timeout.Token);

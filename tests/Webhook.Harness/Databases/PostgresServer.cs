@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Npgsql;
 using Webhook.Harness.Nodes;
@@ -134,10 +135,10 @@ public sealed class PostgresServer : IReplicatedServer
     }
 
     /// <summary>Ends the server in order: sessions are cut, data is flushed.</summary>
-    public Task StopAsync() => EndAsync(Signal.Interrupt);
+    public Task StopAsync() => EndAsync(PosixSignal.SIGINT);
 
     /// <summary>Ends the server at once, as a crash does: nothing is flushed, the next start recovers from its log.</summary>
-    public Task KillAsync() => EndAsync(Signal.Quit);
+    public Task KillAsync() => EndAsync(PosixSignal.SIGQUIT);
 
     /// <summary>Creates a further database, without a table.</summary>
     public async Task<NodeDatabase> NewDatabaseAsync()
@@ -322,11 +323,11 @@ public sealed class PostgresServer : IReplicatedServer
         }
     }
 
-    private async Task EndAsync(Signal signal)
+    private async Task EndAsync(PosixSignal signal)
     {
         if (_process is { HasExited: false })
         {
-            _process.Send(signal);
+            _process.Signal(signal);
             using var timeout = new CancellationTokenSource(StartTimeout);
             await _process.WaitForExitAsync(timeout.Token);
         }

@@ -9,12 +9,10 @@ public static class ToolRun
     /// <exception cref="InvalidOperationException">The exit code is not 0. The message has the output.</exception>
     public static async Task<string> OfAsync(params string[] words)
     {
-        using var process = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return process.ExitCode == 0
-            ? output
-            : throw new InvalidOperationException($"{words[0]} ended with exit code {process.ExitCode}: {output}{await errors}");
+        var run = await Process.RunAndCaptureTextAsync(words[0], words[1..]);
+        return run.ExitStatus.ExitCode == 0
+            ? run.StandardOutput
+            : throw new InvalidOperationException(
+                $"{words[0]} exited with code {run.ExitStatus.ExitCode}: {run.StandardOutput}{run.StandardError}");
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Webhook.Harness.Waiting;
 
 namespace Webhook.Harness.Nodes;
@@ -121,16 +122,19 @@ public sealed class NodeProcess : INode, IDisposable
     public void Kill() => Running.Kill();
 
     /// <summary>Sends SIGTERM, which starts a graceful shutdown. <see cref="ExitedAsync"/> waits for the exit.</summary>
-    public void Terminate() => Running.Send(Signal.Terminate);
+    public void Terminate() => Running.Signal(PosixSignal.SIGTERM);
 
     /// <summary>Sends SIGHUP, as closing a terminal does.</summary>
-    public void HangUp() => Running.Send(Signal.Hangup);
+    public void HangUp() => Running.Signal(PosixSignal.SIGHUP);
 
     /// <summary>Sends SIGSTOP, which pauses the process until <see cref="Thaw"/>.</summary>
-    public void Freeze() => Running.Send(Signal.Stop);
+    public void Freeze() => Running.Signal(SigStop);
 
     /// <summary>Sends SIGCONT.</summary>
-    public void Thaw() => Running.Send(Signal.Continue);
+    public void Thaw() => Running.Signal(PosixSignal.SIGCONT);
+
+    /// <summary><see cref="PosixSignal"/> has no name for SIGSTOP, but takes the system's number.</summary>
+    public static PosixSignal SigStop => (PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19);
 
     /// <summary>Waits for the process to exit, and returns its exit code.</summary>
     /// <exception cref="OperationCanceledException">No exit within <paramref name="atMost"/>, by default 90 s.</exception>

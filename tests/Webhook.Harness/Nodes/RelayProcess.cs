@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net;
+using System.Runtime.InteropServices;
 using Webhook.Harness.Waiting;
 
 namespace Webhook.Harness.Nodes;
@@ -61,7 +62,7 @@ public sealed class RelayProcess : IDisposable
     /// <summary>Sends SIGTERM, and returns the exit code.</summary>
     public Task<int> StopAsync()
     {
-        _process.Send(Signal.Terminate);
+        _process.Signal(PosixSignal.SIGTERM);
         return ExitedAsync();
     }
 

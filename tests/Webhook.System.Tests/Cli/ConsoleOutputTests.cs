@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 using Webhook.Cluster.Hosting;
 using Webhook.Harness.Nodes;
 
@@ -62,7 +63,7 @@ public sealed class ConsoleOutputTests
             node = await ApiNode.StartAsync(folder, $"--Webhook:Http:Url={url}");
             await node.SendAsync("customer-1", "event-3");
             Assert.Matches("event-3  Delivered", await command.StandardOutput.ReadLineAsync(timeout.Token));
-            command.Send(Signal.Interrupt);
+            command.Signal(PosixSignal.SIGINT);
             await command.WaitForExitAsync(timeout.Token);
             Assert.Equal(0, command.ExitCode);
         }

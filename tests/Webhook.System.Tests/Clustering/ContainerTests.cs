@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Clustering;
@@ -21,14 +22,14 @@ public sealed class ContainerTests(SharedPostgres postgres) : IClassFixture<Shar
         await node.StartAsync();
         using (var process = await FindProcess1Async(node))
         {
-            process.Send(Signal.Stop);
+            process.Signal(NodeProcess.SigStop);
             var status = $"/proc/{process.Id}/status";
             await Eventually.TrueAsync(
                 async () => (await File.ReadAllTextAsync(status)).Contains("(stopped)", StringComparison.Ordinal),
                 "the pause has begun");
             // The length of the pause is what the node reacts to.
             await Task.Delay(TimeSpan.FromSeconds(11));
-            process.Send(Signal.Continue);
+            process.Signal(PosixSignal.SIGCONT);
         }
 
         Assert.Equal(137, await node.ExitedAsync());
@@ -36,7 +37,7 @@ public sealed class ContainerTests(SharedPostgres postgres) : IClassFixture<Shar
 
         await node.StartAsync();
         using var restarted = await FindProcess1Async(node);
-        restarted.Send(Signal.Terminate);
+        restarted.Signal(PosixSignal.SIGTERM);
         Assert.Equal(0, await node.ExitedAsync());
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Webhook.Delivery;
@@ -40,18 +39,8 @@ public sealed class IndependentSignatureTests : IAsyncLifetime
 
     private static async Task<int> VerifyAsync(string input)
     {
-        using var node = Process.Start(new ProcessStartInfo("node", "verify.js")
-        {
-            WorkingDirectory = ReferenceLibrary.Folder,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        })!;
-        await node.StandardInput.WriteAsync(input);
-        node.StandardInput.Close();
-        var error = await node.StandardError.ReadToEndAsync();
-        await node.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        var (code, _, error) = await CommandRunner.RunProgramAsync("node", ReferenceLibrary.Folder, input, ["verify.js"]);
         Assert.Equal("", error);
-        return node.ExitCode;
+        return code;
     }
 }

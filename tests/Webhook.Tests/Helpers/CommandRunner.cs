@@ -50,10 +50,11 @@ internal static class CommandRunner
             start.Environment[name] = value;
         }
 
+        // Process.RunAndCaptureTextAsync takes no input, and would leave a hanging program's children running.
         using var process = Process.Start(start)!;
         await process.StandardInput.WriteAsync(input);
         process.StandardInput.Close();
-        var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        var reading = process.ReadAllTextAsync();
         // Only ends a hang. Next to the other system tests, "dotnet pack" can take minutes for ten seconds of CPU time.
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(5));
         try
@@ -66,7 +67,8 @@ internal static class CommandRunner
             Assert.Fail($"{program} {string.Join(' ', arguments)} did not end within five minutes.");
         }
 
-        return (process.ExitCode, WithLf(await output), WithLf(await error));
+        var (output, error) = await reading;
+        return (process.ExitCode, WithLf(output), WithLf(error));
     }
 
     private static string WithLf(string text) => text.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);

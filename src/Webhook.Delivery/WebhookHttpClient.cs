@@ -111,7 +111,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         var selected = request.Event;
         if (selected.IsWithheld)
         {
-            return NotSent(Outcome.TransformationFailed, selected.WithheldReason, ErrorKind.Transformation);
+            return NotSent(Outcome.TransformationFailed, selected.WithheldReason, ErrorKind.UnselectedType);
         }
 
         if (selected.Transformation is not null)

@@ -18,7 +18,7 @@ public sealed record Decision(IReadOnlyList<SubscriptionEvent> Events, CommandRe
 }
 
 /// <summary>The reply to a command.</summary>
-public abstract record CommandReply
+public closed record CommandReply
 {
     /// <summary>
     /// Whether the reply says that an earlier command was stored, as the reply to a retry does. A retried drop says so by not
@@ -36,5 +36,9 @@ public abstract record CommandReply
     /// <param name="Stored">For a <c>PUT</c>, whether the subscription was created; null for other commands.</param>
     /// <param name="Discarded">See <see cref="SubscriptionStored.Discarded"/>.</param>
     /// <param name="Unchanged">See <see cref="SubscriptionView.Unchanged"/>.</param>
-    public sealed record View(bool? Stored, string? Discarded = null, bool Unchanged = false) : CommandReply;
+    public sealed record View(bool? Stored, string? Discarded = null, bool Unchanged = false) : CommandReply
+    {
+        /// <summary>See <see cref="SubscriptionView.Warning"/>.</summary>
+        public string? Warning { get; init; }
+    }
 }

@@ -294,4 +294,7 @@ public sealed record SubscriptionListRow(
     /// <summary>The unresolved rejections. Omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RejectionSummary? Rejected { get; init; }
+
+    /// <inheritdoc cref="StatusFacts.ReplayStoppedAt"/>
+    internal DateTimeOffset? ReplayStoppedAt { get; init; }
 }

@@ -137,7 +137,10 @@ internal sealed class EventOperations(
         Caller caller, OperationTarget target, string replayId, CancellationToken cancellation = default) =>
         runner.RunAsync(
             caller, Operation.DismissReplay, target, () => replays.DismissAsync(target.Id, replayId, cancellation),
-            dismissed => Operation.DismissReplay with { Detail = $"events: {dismissed.Queued}" });
+            dismissed => Operation.DismissReplay with
+            {
+                Detail = DescribeReplay($"events: {dismissed.Queued}", new(dismissed.Since, dismissed.Until), dismissed.State),
+            });
 
     /// <summary>Counts a range of <see cref="MissedEvents"/>. Roles that cannot replay need to see the deadline too.</summary>
     public Task<Result<Replayed>> CountMissedAsync(
@@ -186,10 +189,18 @@ internal sealed class EventOperations(
     private static Operation NameReplay(OperationTarget target, string nameOnPage) =>
         target.Shown is null ? Operation.Replay : Operation.Replay with { Name = nameOnPage };
 
+    private static string DescribeEnd(Replayed done) => done.Detail is null ? "finished" : $"finished. {done.Detail}";
+
+    private static string DescribeReplay(string count, ReplayRange? range, string? note)
+    {
+        string?[] parts = [count, range is null ? null : $"{TimeText.Utc(range.Since)} to {TimeText.Utc(range.Until)}", note];
+        return string.Join("; ", parts.OfType<string>());
+    }
+
     private async Task<Result<Replayed>> RunReplayAsync(
         Caller caller, Operation operation, OperationTarget target, Func<ReplayProgress, Task<Result<Replayed>>> replay)
     {
-        var progress = new ReplayProgress();
+        var progress = new ReplayProgress { IsOnPage = caller.Via == Via.Dashboard };
         // The request or the session may be over when the replay ends.
         var user = await caller.GetUserAsync();
         var starter = caller with { GetUserAsync = () => Task.FromResult(user) };
@@ -197,13 +208,15 @@ internal sealed class EventOperations(
             caller, operation, target, () => replay(progress),
             done => operation with
             {
-                Detail = progress.Background is null ? $"events: {done.Queued}" : "continues in the background",
+                Detail = progress.Background is null
+                    ? DescribeReplay($"events: {done.Queued}", progress.Range, progress.Range is null ? null : DescribeEnd(done))
+                    : DescribeReplay("continues in the background", progress.Range, note: null),
             });
         if (progress.Background is { } background)
         {
             _ = RecordWhenDoneAsync(background);
         }
-        else if (progress is { Stop: { } stop, Queued: > 0 })
+        else if (progress.Stop is { } stop && (progress.Queued > 0 || progress.Range is not null))
         {
             await RecordEndAsync(stop);
         }
@@ -214,11 +227,11 @@ internal sealed class EventOperations(
 
         Task RecordEndAsync(CommandRejected? stop)
         {
-            var note = stop is null ? progress.ToReply().Detail : progress.DescribeStop(stop);
+            var note = stop is null ? progress.ToReply().Detail : stop.Detail;
             var entry = operation with
             {
                 Name = stop is null ? "replay finished" : "replay stopped",
-                Detail = note is null ? $"events: {progress.Queued}" : $"events: {progress.Queued}; {note}",
+                Detail = DescribeReplay($"events: {progress.Queued}", progress.Range, note),
             };
             return runner.RecordPartAsync(starter, entry, target.Id, isConfirmed: stop?.Reason != CommandError.Unavailable);
         }

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Webhook.Domain.Commands;
 
 /// <summary>A read-only message, served from the durable state.</summary>
-public abstract record SubscriptionQuery(string SubscriptionId) : ISubscriptionMessage;
+public closed record SubscriptionQuery(string SubscriptionId) : ISubscriptionMessage;
 
 public sealed record GetSubscription(string SubscriptionId)
     : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<SubscriptionView>

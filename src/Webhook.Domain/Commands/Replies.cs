@@ -102,7 +102,10 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
 
     /// <summary>The reply to a customer who tries to end an operator's pause.</summary>
     public static readonly CommandRejected PausedByOperator =
-        new(CommandError.Conflict, null, "Delivery was paused by the platform. Only an operator can resume it.");
+        new(CommandError.Conflict, null, "Delivery was paused by the platform. Only an operator can resume it.")
+        {
+            Code = "paused-by-operator",
+        };
 
     /// <summary>The reply to a retry during the customer's own pause.</summary>
     public static readonly CommandRejected PausedByCustomer =
@@ -115,8 +118,9 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
     /// <summary>For <see cref="CommandError.RateLimited"/>, how long to wait.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>Tells programs why the field is invalid; usually null. Never sent between nodes.</summary>
-    internal string? Code { get; init; }
+    /// <summary>Tells programs and other nodes what kind of rejection this is; usually null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Code { get; init; }
 
     /// <summary>The name of the custom header that is invalid, if any. Never sent between nodes.</summary>
     internal string? Header { get; init; }
@@ -126,6 +130,18 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
 
     /// <summary>For an event that was not found, whether an operator dropped it. Never sent between nodes.</summary>
     internal bool WasDropped { get; init; }
+
+    /// <summary>Whether this rejection has the <see cref="Code"/> of <paramref name="kind"/>, however it is worded.</summary>
+    internal bool Is(CommandRejected kind)
+    {
+        // compat: 0.22. An older node sends no code, so the sentences must stay as they are until this is deleted.
+        if (Code is null)
+        {
+            return Detail == kind.Detail;
+        }
+
+        return Code == kind.Code;
+    }
 }
 
 /// <summary>Why a command was rejected.</summary>

@@ -41,7 +41,9 @@ internal static class NotificationRules
                 Notifications = after.Notifications with { OperatorsSince = e.At },
             },
             OperatorsNotified e => Acknowledge(after, e.UpTo),
-            _ => after,
+            SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused or SubscriptionResumed
+                or CustomerPauseBegan or CustomerPauseEnded or EventsAccepted or EventRefused or TransformationFailed
+                or AttemptFailed or ParkedEventReplayed or DeliveredEventReplayed or EventsNumbered or EventsSummarized => after,
         };
 
     private static SubscriptionState Acknowledge(SubscriptionState after, long upTo) =>

@@ -47,4 +47,7 @@ public enum ErrorKind
 
     /// <summary>The payload transformation failed.</summary>
     Transformation = 12,
+
+    /// <summary>The event was not sent, because its type is no longer selected and has no transformation.</summary>
+    UnselectedType = 13,
 }

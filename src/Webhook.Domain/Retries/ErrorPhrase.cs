@@ -8,7 +8,6 @@ internal static class ErrorPhrase
     public const string ClientCertificate = "client certificate";
     public const string ConnectionClosed = "Connection closed";
     public const string HasExpired = "has expired";
-    public const string NoLongerSelected = "is no longer selected";
     public const string ReplaceIt = "Replace it";
     public const string TlsCertificate = "TLS certificate";
     public const string TrustedCa = "trusted CA";

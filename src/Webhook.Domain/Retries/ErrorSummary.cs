@@ -31,7 +31,8 @@ public static partial class ErrorSummary
 
     private static bool IsInOwnWords(ErrorKind kind) =>
         kind is ErrorKind.PlainHttp or ErrorKind.ReservedAddress or ErrorKind.UndecryptableSecret or ErrorKind.UnknownHost
-            or ErrorKind.NoNameServer or ErrorKind.NodeFault or ErrorKind.NoResponse or ErrorKind.Transformation;
+            or ErrorKind.NoNameServer or ErrorKind.NodeFault or ErrorKind.NoResponse or ErrorKind.Transformation
+            or ErrorKind.UnselectedType;
 
     /// <summary>Selects a headline by how the error starts. No text is copied, so unknown wording reveals nothing.</summary>
     private static string HeadlineFor(string error) =>

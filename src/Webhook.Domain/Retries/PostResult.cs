@@ -55,7 +55,7 @@ public sealed record PostResult(
 
     /// <summary>Whether a firewall returned 2xx in place of the endpoint.</summary>
     [JsonIgnore]
-    public bool IsChallenged => FirewallChallenge.IsError(Error);
+    public bool IsChallenged => Outcome == Outcome.Failed && Status is >= 200 and < 300;
 
     [JsonIgnore]
     public DateTimeOffset EndedAt => StartedAt + Duration;

@@ -223,7 +223,7 @@ internal readonly struct SelectedEvent(TypeSelection selection, string? type, Re
 
     /// <summary>The problem of an event that <see cref="IsWithheld"/>.</summary>
     public string WithheldReason =>
-        $"The type {Type} {ErrorPhrase.NoLongerSelected} and has no transformation of its own, so the event was not sent. "
+        $"The type {Type} is no longer selected and has no transformation of its own, so the event was not sent. "
         + "Select the type again and replay the event, or discard it.";
 
     /// <inheritdoc cref="TypeSelection.Label"/>

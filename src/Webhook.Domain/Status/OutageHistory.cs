@@ -29,7 +29,10 @@ public sealed record OutageHistory(IReadOnlyList<PastOutage> Ended, OpenOutage? 
         {
             AttemptFailed { Attempt.Outcome: not Outcome.TransformationFailed } e => Continue(next, e.Attempt),
             EventRefused e => Continue(next, e.Attempt),
-            _ => next.Outages?.Open,
+            SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+                or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventAccepted or EventsAccepted
+                or EventsDelivered or TransformationFailed or AttemptFailed or ParkedEventReplayed or DeliveredEventReplayed
+                or EventDropped or EventsErased or EventsNumbered or EventsSummarized or OperatorsNotified => next.Outages?.Open,
         };
         if (open is null)
         {

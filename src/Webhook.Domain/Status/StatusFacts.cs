@@ -24,6 +24,9 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
 
     public RejectionSummary? Rejected { get; init; }
 
+    /// <summary>When the earliest unfinished time range replay stopped or was interrupted; null if there is none.</summary>
+    public DateTimeOffset? ReplayStoppedAt { get; init; }
+
     /// <summary>Null if there are no types to name, and in the list.</summary>
     public UndeliveredTypes? Types { get; init; }
 
@@ -43,6 +46,7 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
         Deferred = view.Deferred,
         IsFull = view.Full,
         Rejected = view.Rejected,
+        ReplayStoppedAt = view.ReplayStoppedAt,
         Types = view.UndeliveredTypes,
         Filter = FilterFacts.From(view.FilterResults, view.Selection),
         Certificates = CertificateExpiries.From(view.ClientCertificate, view.TrustedCa),
@@ -63,6 +67,7 @@ public sealed record StatusFacts(Phase Phase, DateTimeOffset? FailingSince, int 
             IsFull = AcceptanceRules.IsFull(
                 policy, row.Undelivered + row.Parked, (row.Facts?.HeldBytes ?? 0) + Limits.PayloadBytes),
             Rejected = row.Rejected,
+            ReplayStoppedAt = row.ReplayStoppedAt,
             Filter = row.Facts?.Filter ?? default,
             Certificates = row.Facts?.Certificates ?? default,
             IsIncomplete = row.Facts is null or { LacksTypes: true },

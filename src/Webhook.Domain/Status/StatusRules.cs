@@ -43,6 +43,7 @@ public static class StatusRules
             FullQueue(facts),
             Rejections(facts.Rejected),
             ParkedEvents(facts),
+            StoppedReplay(facts.ReplayStoppedAt),
             DeferredEvents(facts),
             Backlog(facts, policy, now),
             FilterPassesNothing(facts.Filter),
@@ -52,7 +53,7 @@ public static class StatusRules
         return [.. problems.OfType<SubscriptionProblem>()];
     }
 
-    /// <summary>Sets the status and the problems of a view that has its rejections.</summary>
+    /// <summary>Sets the status and the problems of a view that has its rejections and stopped replays.</summary>
     public static SubscriptionView AddTo(SubscriptionView view, DeliveryPolicy policy, DateTimeOffset now)
     {
         var facts = StatusFacts.From(view);
@@ -60,7 +61,7 @@ public static class StatusRules
         return view with { Status = Summarize(facts, problems), Problems = problems };
     }
 
-    /// <summary>Sets the status and the problems of a row that has its rejections.</summary>
+    /// <summary>Sets the status and the problems of a row that has its rejections and stopped replays.</summary>
     public static SubscriptionListRow AddTo(SubscriptionListRow row, DeliveryPolicy policy, DateTimeOffset now)
     {
         var facts = StatusFacts.From(row, policy);
@@ -208,6 +209,11 @@ public static class StatusRules
         var events = Count(facts.Parked, "event") + UndeliveredTypes.Qualify(facts.Types?.Parked);
         return new(ProblemKind.Parked, $"{events} could not be delivered.") { Count = facts.Parked };
     }
+
+    private static SubscriptionProblem? StoppedReplay(DateTimeOffset? stoppedAt) =>
+        stoppedAt is null
+            ? null
+            : new(ProblemKind.ReplayStopped, "A replay has stopped before it queued all its events.") { Since = stoppedAt };
 
     private static SubscriptionProblem? DeferredEvents(StatusFacts facts)
     {

@@ -20,6 +20,9 @@ public enum ProblemKind
     [JsonStringEnumMemberName("parked")]
     Parked,
 
+    [JsonStringEnumMemberName("replay_stopped")]
+    ReplayStopped,
+
     [JsonStringEnumMemberName("deferred")]
     Deferred,
 

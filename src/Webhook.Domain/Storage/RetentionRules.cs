@@ -28,7 +28,10 @@ public static class RetentionRules
             EventDropped e when before.Held.Find(e.EventId) is { } held => [Stored(held)],
             SubscriptionCreated e when RemovalRules.IsRemoved(e.Settings) => [StoredPayload.AllBefore(before.LastRecord + 1)],
             SubscriptionCreated => [.. AllHeld(before)],
-            _ => [],
+            SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused or SubscriptionResumed
+                or CustomerPauseBegan or CustomerPauseEnded or EventAccepted or EventsAccepted or EventsDelivered or EventRefused
+                or TransformationFailed or AttemptFailed or ParkedEventReplayed or DeliveredEventReplayed or EventDropped
+                or EventsNumbered or EventsSummarized or OperatorsNotified => [],
         };
 
     /// <summary>

@@ -154,7 +154,10 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
         EventAccepted e => e.Payload,
         ParkedEventReplayed e => e.Payload,
         DeliveredEventReplayed e => e.Payload,
-        _ => default,
+        SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+            or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventsAccepted or EventsDelivered
+            or EventRefused or TransformationFailed or AttemptFailed or EventDropped or EventsErased or EventsNumbered
+            or EventsSummarized or OperatorsNotified => default,
     };
 
     private static bool IsJsonOrEmpty(ReadOnlyMemory<byte> payload)

@@ -7,29 +7,28 @@ using Npgsql;
 namespace Webhook.Persistence.PostgreSql;
 
 /// <summary>
-/// Replaces characters that a non-UTF-8 database cannot store. The server would otherwise reject the whole statement, including
-/// all other rows.
+/// Replaces characters that a database cannot store: NUL, and those outside an encoding other than UTF-8. The server would
+/// otherwise reject the whole statement, including all other rows.
 /// </summary>
 internal static class TextSanitizer
 {
     private static readonly IdnMapping HostNames = new() { UseStd3AsciiRules = true };
 
-    /// <summary>Sanitizes all string parameters, unless the database uses UTF-8.</summary>
     public static void Sanitize(DbConnection? connection, DbParameterCollection parameters)
     {
-        if (connection is not NpgsqlConnection { State: ConnectionState.Open } open
-            || GetServerEncoding(open.PostgresParameters.GetValueOrDefault("server_encoding")) is not { } encoding)
+        if (connection is not NpgsqlConnection { State: ConnectionState.Open } open)
         {
             return;
         }
 
+        var encoding = GetServerEncoding(open.PostgresParameters.GetValueOrDefault("server_encoding"));
         foreach (DbParameter parameter in parameters)
         {
-            if (parameter.Value is string text)
+            if (parameter.Value is string text && (encoding is not null || text.Contains('\0')))
             {
-                parameter.Value = Sanitize(text, encoding);
+                parameter.Value = Sanitize(text.Replace('\0', '?'), encoding ?? Encoding.UTF8);
             }
-            else if (parameter.Value is string?[] texts)
+            else if (encoding is not null && parameter.Value is string?[] texts)
             {
                 parameter.Value = Array.ConvertAll(texts, item => item is null ? null : Sanitize(item, encoding));
             }

@@ -122,6 +122,39 @@ public class GenerationTests
         Assert.IsType<Accepted>(subscription.Accept("a", "another payload"));
     }
 
+    [Theory]
+    [InlineData(2, 1, null)]
+    [InlineData(4, 2, "2 queued or parked events have expired")]
+    [InlineData(4, 0, null)]
+    public void Only_a_late_reactivation_warns_that_queued_events_have_expired(int days, int events, string? warning)
+    {
+        var subscription = TestSubscription.Active();
+        Array.ForEach([.. Enumerable.Range(0, events)], i => subscription.Accept($"e{i}"));
+        subscription.Cancel();
+        Assert.Equal(subscription.Now + TimeSpan.FromDays(3), subscription.View.KeptUntil);
+        subscription.Pass(TimeSpan.FromDays(days));
+
+        var view = Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url)).View;
+
+        Assert.Matches(warning ?? @"\A\z", view.Warning ?? "");
+        Assert.Null(view.KeptUntil);
+    }
+
+    [Fact]
+    public void A_reactivation_warns_even_if_the_sweep_has_deleted_the_events()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        subscription.Cancel();
+        var now = subscription.Now.AddDays(4);
+        var swept = RetentionRules.Expire(subscription.Durable, now.AddDays(-3), now);
+        var put = new PutSubscription("a", SettingsChange.None with { CallbackUrl = TestSubscription.Url }, Discard: null);
+
+        var reply = SubscriptionRules.Decide(subscription.Policy, swept, put, now).Reply;
+
+        Assert.Contains("expired", Assert.IsType<CommandReply.View>(reply).Warning, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Reactivating_after_the_retention_period_keeps_the_history_but_not_the_last_failure()
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -22,8 +23,9 @@ public sealed class AuditPageTests(DashboardCluster cluster, Chromium chromium) 
         await Window.Labelled("Subscription ID").FillAsync("audited-1");
         await Expect(Rows).ToHaveCountAsync(1);
 
+        await Expect(Rows.Locator("local-time")).ToHaveTextAsync(new Regex(@"^\d+ \w+, \d\d:\d\d:\d\d$"));
         await DateField("from").FillAsync(await DayAsync(2));
-        await Window.SaysAsync("No matching changes");
+        await Window.SaysAsync("No changes in this date range");
         await DateField("from").FillAsync(firstDay);
         await Expect(Rows).ToHaveCountAsync(1);
         await DateField("to").FillAsync(await DayAsync(-2));

@@ -31,6 +31,22 @@ public sealed class EndedSessionPageTests(Chromium chromium) : IClassFixture<Chr
         await Expect(elsewhere.GetByLabel("API key")).ToBeVisibleAsync();
     }
 
+    [Fact]
+    public async Task A_customer_whose_link_was_revoked_is_not_told_to_open_it_again()
+    {
+        await using var node = await ApiNode.StartAsync(KeyedNode.Keys);
+        node.Http.DefaultRequestHeaders.Authorization = new("Bearer", KeyedNode.OperatorKey);
+        await node.CreateAsync("customer-1", "https://127.0.0.1/hook");
+        var link = (await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/link")).GetProperty("link").GetString()!;
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await window.OpenPortalAsync(link);
+
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/customer-1/links");
+
+        await window.SaysAsync("your portal link is no longer valid");
+        await Expect(window.Text("Open your portal link again")).ToHaveCountAsync(0);
+    }
+
     [Theory]
     [InlineData(false, "API key")]
     [InlineData(true, "Your session has ended")]

@@ -289,7 +289,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.GoAsync($"/subscriptions/{id}?state=delivered");
         await Expect(Rows).ToHaveCountAsync(2);
         await Window.OpenDialogAsync("Show event lesson-1");
-        await Window.SaysAsync("A replay of this event was dropped");
+        await Window.SaysAsync("A replay of this event was discarded");
         await Window.ShootAsync("discarded-replay");
         Window.AssertQuiet();
     }

@@ -39,6 +39,8 @@ public sealed class LastReplayTests(Chromium chromium) : IClassFixture<Chromium>
 
         await node.OkAsync(HttpMethod.Post, $"{Path}/resume");
         await AwaitDeliveriesAsync(13);
+        await Assertions.Expect(window.Page.Locator(".subscription .phase")).ToHaveTextAsync(["Replay stopped"]);
+        await window.ShootAsync("replay-stopped-problem");
         await window.By(AriaRole.Button, "Continue replay").ClickAsync();
         await window.SaysAsync("5 events queued.");
         await AwaitDeliveriesAsync(15);
@@ -50,6 +52,12 @@ public sealed class LastReplayTests(Chromium chromium) : IClassFixture<Chromium>
         await window.SaysAsync("Replay dismissed.");
         await Assertions.Expect(window.Text("after queueing 3 events")).ToHaveCountAsync(0);
 
+        await window.OpenTabAsync("Changes");
+        var stop = window.Page.Locator("tbody tr", new() { HasText = "Replay stopped" }).First;
+        await Assertions.Expect(stop).ToContainTextAsync("paused");
+        await Assertions.Expect(stop.Locator("local-time[minutes]")).ToHaveCountAsync(2);
+        await window.ShootAsync("replay-changes");
+
         Task AwaitDeliveriesAsync(int count) =>
             node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == count, "all are delivered");
 
@@ -59,6 +67,26 @@ public sealed class LastReplayTests(Chromium chromium) : IClassFixture<Chromium>
             await window.SaysAsync("5 events in this range");
             await window.By(AriaRole.Button, "Replay 5 events").PressAsync("Enter");
         }
+    }
+
+    [Fact]
+    public async Task A_replay_that_stops_again_points_to_its_button_instead_of_ids_and_UTC_times()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:OutboxLimit=6");
+        await node.CreateAsync("customer-1", endpoint.Url);
+        for (var i = 1; i <= 5; i++)
+        {
+            await node.SendAsync("customer-1", $"event-{i}");
+        }
+
+        await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == 5, "all are delivered");
+        await node.OkAsync(HttpMethod.Post, $"{Path}/pause");
+        await node.CallAsync(HttpMethod.Post, $"{Path}/replay", """{"since":"2000-01-01T00:00:00Z"}""");
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await OpenEventsAsync(window, "customer-1");
+        await window.By(AriaRole.Button, "Continue replay").ClickAsync();
+        await window.SaysAsync("To queue the rest, choose Continue replay");
     }
 
     [Fact]

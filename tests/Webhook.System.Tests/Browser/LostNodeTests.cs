@@ -27,6 +27,9 @@ public sealed class LostNodeTests(Chromium chromium) : IClassFixture<Chromium>
         await Expect(window.Text("All nodes are healthy")).ToHaveCountAsync(0);
         await window.AssertAccessibleAsync();
         await window.ShootAsync("overview-lost-node");
+        await window.GoAsync("/cluster");
+        await Expect(window.Page.Locator(".lead.tone-warn")).ToContainTextAsync(lost);
+        await window.ShootAsync("cluster-lost-node");
 
         // A node that joins later learns of the loss from the survivor.
         await using var later = new LocalNode(Peer());

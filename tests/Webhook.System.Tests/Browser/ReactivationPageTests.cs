@@ -22,6 +22,8 @@ public sealed class ReactivationPageTests(DashboardCluster cluster, Chromium chr
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
         await Submit.ClickAsync();
         await Window.SaysAsync("Correct the marked field");
+        await Window.SaysAsync("enter the full value again");
+        await Expect(Window.Text("Leave blank to keep")).ToHaveCountAsync(0);
 
         await Window.Labelled("X-Api-Key value").FillAsync("new-key");
         await Window.By(AriaRole.Button, "Remove X-Tenant").ClickAsync();
@@ -83,6 +85,8 @@ public sealed class ReactivationPageTests(DashboardCluster cluster, Chromium chr
         await Submit.ClickAsync();
         await Window.LeaveDialogAsync(Confirm);
         await Window.SaysAsync("Subscription reactivated");
+        await Window.OpenTabAsync("Changes");
+        await Expect(Window.Page.Locator("tbody td.main").First).ToHaveTextAsync("Reactivate");
     }
 
     private async Task CancelAsync(string id, object settings)

@@ -107,6 +107,30 @@ public sealed class SubscriptionListPageTests(DashboardCluster cluster, Chromium
     }
 
     [Fact]
+    public async Task Resume_all_with_a_status_filter_names_the_pauses_that_it_keeps()
+    {
+        string[] ids = ["kept-before", "kept-failing", "kept-late"];
+        foreach (var id in ids)
+        {
+            await Customers.CreateAsync(id, Endpoint.UrlOf("locked"), events: 1);
+            await Customers.UntilAsync(id, view => view.GetProperty("phase").ValueEquals("Suspended"), "delivery is suspended");
+        }
+
+        await Cluster.Nodes[0].CommandAsync("kept-before", "pause");
+        await Window.GoAsync("/subscriptions?search=kept-&problem=suspended");
+        await Expect(Rows.Locator("td.main")).ToHaveTextAsync(["kept-failing", "kept-late"]);
+        await Window.OpenMenuAsync("Bulk actions");
+        await Window.Text("Resume all …").ClickAsync();
+        await Window.SaysAsync("leaves out pauses: kept-before");
+
+        await Cluster.Nodes[1].CommandAsync("kept-late", "pause");
+        await Expect(Rows.Locator("td.main")).ToHaveTextAsync(["kept-failing"]);
+        await Window.By(AriaRole.Button, "Resume 2 subscriptions").ClickAsync();
+
+        await Window.SaysAsync("leaves out pauses: kept-before, kept-late");
+    }
+
+    [Fact]
     public async Task Resume_all_keeps_the_pauses_that_began_after_its_dialog_opened()
     {
         string[] ids = ["late-again", "late-named", "late-new"];

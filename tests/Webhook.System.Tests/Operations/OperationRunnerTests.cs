@@ -29,7 +29,7 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
         await events.ReplayParkedAsync(Operator, "a");
         await events.ReplayParkedAsync(Operator, view);
         await events.CountBetweenAsync(Operator, view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue), default);
-        await events.ReplayBetweenAsync(CustomerOf(view), view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue));
+        await events.ReplayBetweenAsync(CustomerOf(view), view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1)));
         await subscriptions.PauseAsync(CustomerOf(view), view);
         await subscriptions.AcceptInvitationAsync(invited, "b", SettingsChange.None with { CallbackUrl = Url });
         await Assert.ThrowsAsync<TaskCanceledException>(
@@ -42,7 +42,8 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
             "loopback|change of settings|a|max_in_flight|done",
             "staff|replay|a|events: 0|done",
             "staff|replay of all parked|a|events: 0|done",
-            $"{AuditEntry.PortalLink}|replay of a time range|a|events: 0, link issued by ops|done",
+            $"{AuditEntry.PortalLink}|replay of a time range|a|"
+                + "events: 0; 1970-01-01 00:00 UTC to 1970-01-02 00:00 UTC; finished, link issued by ops|done",
             $"{AuditEntry.PortalLink}|create|b|host: example.com, invitation issued by ops|done",
             "staff|cancel|a||unknown",
         ];

@@ -25,8 +25,6 @@ public sealed class InjectedConnectionTests(ServiceDatabases databases) : IClass
         if (usesFactory)
         {
             builder.Services.AddPooledDbContextFactory<DbContext>(options => options.UseNpgsql(unopened.ConnectionString));
-            // The manual's registration for EF Core 9. It replaces the registration that later versions add.
-            builder.Services.AddScoped(services => services.GetRequiredService<IDbContextFactory<DbContext>>().CreateDbContext());
         }
         else
         {

@@ -96,7 +96,7 @@ public sealed class EventReferenceTests(SharedNode shared) : IClassFixture<Share
             INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted)
             SELECT 'subscription-customer-1', i, 0, x'00', 'an1', 1, '', 0 FROM n
             """));
-        node.Services.GetRequiredService<EventHistory>().SearchTimeout = TimeSpan.Zero;
+        node.Services.GetRequiredService<SearchLimiter>().Timeout = TimeSpan.Zero;
         foreach (var (status, problem) in new[]
         {
             await node.CallAsync(HttpMethod.Get, $"{path}/events/old"),

@@ -59,7 +59,8 @@ public sealed class ReaderViewTests
     public void A_reader_gets_the_listed_fields_of_a_subscription_and_no_others()
     {
         var at = DateTimeOffset.UnixEpoch;
-        var listed = new SubscriptionView("a", 2, "https://example.com", true, true, 3, Phase.Waiting, 4, 5, 6, at, new RetryView(1, 3, at, null), "node:4053")
+        var listed = new SubscriptionView(
+            "a", 2, "https://example.com", true, true, 3, Phase.Waiting, 4, 5, 6, at, new RetryView(1, 3, at, null), "node:4053")
         {
             Status = "parked",
             Problems = [new SubscriptionProblem(ProblemKind.Parked, "5 events could not be delivered.")],
@@ -85,6 +86,7 @@ public sealed class ReaderViewTests
             Full = true,
             Rejected = new RejectionSummary(1, false, at, Webhook.Messages.RejectReason.TooLarge, "The payload is too large."),
             RejectionsUnchecked = true,
+            KeptUntil = at,
             WaitingForMemory = true,
         };
         var reader = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Role, "Reader")]));

@@ -1,6 +1,10 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Api;
 
@@ -77,6 +81,8 @@ public sealed class TypeExpressionTests(SharedNode shared) : IClassFixture<Share
 
         Assert.Equal(["""{"lesson":"2"}"""], BodiesOf(endpoint));
         Assert.Contains("no longer selected", $"{view.GetProperty("parked_reason")}", StringComparison.Ordinal);
+        var stored = await Node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription(id), default);
+        Assert.Equal(ErrorKind.UnselectedType, stored.Value!.ParkedReason!.ErrorKind);
         Assert.StartsWith("# ", await GetCurlAsync(id, "course-1"), StringComparison.Ordinal);
         Assert.Equal(1, (await ReplayAsync(id)).GetProperty("unselected").GetInt32());
 

@@ -368,8 +368,8 @@ public sealed class DeliveryStatusTests
     public void An_event_of_an_unselected_type_needs_its_type_selected_before_the_replay()
     {
         var view = View(Phase.Idle) with { Parked = 1, Transformation = "user.id" };
-        var reason = view.Selection.Prepare(view.Id, SampleEvent.Create("course.completed")).WithheldReason;
-        var parked = view with { ParkedReason = Attempt(Outcome.TransformationFailed, null, reason) };
+        var attempt = Attempt(Outcome.TransformationFailed, null, "Not sent.") with { ErrorKind = ErrorKind.UnselectedType };
+        var parked = view with { ParkedReason = attempt with { Type = "course.completed" } };
 
         Assert.Equal([Remedy.ChangeEventTypes, Remedy.Replay], Lead(parked, []).Remedies);
         Assert.Equal([Remedy.Replay], Lead(parked with { EventTypes = ["course.completed"] }, []).Remedies);
@@ -413,6 +413,38 @@ public sealed class DeliveryStatusTests
             Retry = new RetryView(3, 3, null, "HTTP 500"),
         };
         Assert.Matches(pattern, Lead(view, []).Next);
+    }
+
+    [Fact]
+    public void A_page_does_not_show_the_field_of_something_that_is_gone() => Assert.Equal(
+        "It is gone.", ChangeResult.From(new CommandRejected(CommandError.NotFound, "replay", "It is gone.")).Text);
+
+    [Fact]
+    public void The_last_late_retry_promises_no_further_retries()
+    {
+        var retry = new RetryView(3, 3, null, "HTTP 500") { LateUntil = Now.AddMinutes(30) };
+        var view = View(Phase.Suspended) with { Undelivered = 1, NextDueAt = Now.AddHours(1), Retry = retry };
+
+        Assert.Matches("^The next retry is the last", Lead(view, []).Next);
+        Assert.Matches("^Retries continue", Lead(view with { NextDueAt = Now.AddMinutes(10) }, []).Next);
+    }
+
+    [Theory]
+    [InlineData(1, "kept until")]
+    [InlineData(-1, "expired on")]
+    public void A_cancelled_subscription_gives_its_events_deadline(int days, string words)
+    {
+        var view = View(Phase.Cancelled) with { Undelivered = 2, KeptUntil = Now.AddDays(days) };
+
+        Assert.Contains($"{words} {TimeText.Utc(Now.AddDays(days))}", Lead(view, []).Next, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Earlier_conflicts_are_not_promised_to_end_with_a_resend()
+    {
+        var view = View(Phase.Idle) with { Rejected = new(2, false, Now, Webhook.Messages.RejectReason.Invalid, "No id.") };
+
+        Assert.Matches("conflicts.*operator", Lead(view, []).Next);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class DocumentedLimitTests
 
     [Fact]
     public void A_search_stops_after_two_seconds() =>
-        Assert.Equal(TimeSpan.FromSeconds(2), new EventHistory(journal: null!).SearchTimeout);
+        Assert.Equal(TimeSpan.FromSeconds(2), new SearchLimiter().Timeout);
 
     [Fact]
     public void A_node_allows_one_request_for_each_MiB_from_1024_to_10000()

@@ -62,7 +62,7 @@ public sealed class ApiNode : IAsyncDisposable
         await node._node.StartAsync();
         node.Services.GetRequiredService<Replayer>().MaxWait = TimeLimit;
         node.Services.GetRequiredService<MissedEvents>().MaxWait = TimeLimit;
-        node.Services.GetRequiredService<EventHistory>().SearchTimeout = TimeLimit;
+        node.Services.GetRequiredService<SearchLimiter>().Timeout = TimeLimit;
         var url = node._node.Urls.Single();
         node.Http = new HttpClient { BaseAddress = new Uri(url) };
         await Eventually.TrueAsync(

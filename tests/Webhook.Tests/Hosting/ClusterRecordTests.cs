@@ -17,6 +17,9 @@ public sealed class ClusterRecordTests : TestKit
     private static readonly ReadOnlyMemory<byte> Payload = "{\"a\":1}\n2"u8.ToArray();
     private static readonly EventView Event = new("event-1", "parked", At, null, 9, 4, At, 7);
 
+    private static readonly CommandRejected[] RejectionKinds =
+        [ReplayRules.IdInUse, ReplayRules.Outdated, ReplayRules.NoRoomYet, ReplayRules.Ended, CommandRejected.PausedByOperator];
+
     private static readonly SubscriptionView View = new(
         Id, 1, "https://example.com/hook", true, false, 1, Phase.Waiting, 2, 1, 3, At, new RetryView(1, 3, At, "The endpoint answered 500."), "127.0.0.1:4053");
 
@@ -369,6 +372,36 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void Another_nodes_rejection_is_recognized_however_it_is_worded()
+    {
+        GoldenFile.Check(ClusterRecords.Table, "cluster", ReplayRules.NoRoomYet, "code");
+        Assert.All(RejectionKinds, kind =>
+        {
+            var received = (CommandRejected)ClusterRecords.Table.Read(
+                ClusterRecords.Table.Write(kind with { Detail = "Other words." }), "ax1");
+            Assert.Equal([kind], RejectionKinds.Where(received.Is));
+        });
+    }
+
+    // compat: 0.22
+    [Fact]
+    public void An_older_nodes_rejection_is_recognized_by_its_sentence()
+    {
+        string[] sentences =
+        [
+            "Another event with the same id is queued or parked. Retry once it is delivered.",
+            "A learner's data was erased or the subscription was recreated during the replay. Retry the request.",
+            "Half of the queue must stay free for new events. Wait for deliveries.",
+            "The subscription was cancelled during the replay. Start a new replay.",
+            "Delivery was paused by the platform. Only an operator can resume it.",
+        ];
+
+        Assert.Equal(
+            RejectionKinds,
+            sentences.Select(sentence => RejectionKinds.Single(new CommandRejected(CommandError.Conflict, null, sentence).Is)));
+    }
+
+    [Fact]
     public void Every_manifest_has_a_golden_file() =>
         Assert.Equal(ClusterRecords.Table.Manifests.Order(StringComparer.Ordinal), GoldenFile.ManifestsOf("cluster"));
 
@@ -378,7 +411,8 @@ public sealed class ClusterRecordTests : TestKit
         var put = new PutSubscription(Id, SettingsChange.None with { Authorization = (Secret?)null }, false);
         var read = (PutSubscription)ClusterRecords.Table.Read(ClusterRecords.Table.Write(put), "cp6");
         Assert.Equal(put, read);
-        Assert.Null(((PutSubscription)ClusterRecords.Table.Read(ClusterRecords.Table.Write(put with { Discard = null }), "cp6")).Discard);
+        var omitted = ClusterRecords.Table.Write(put with { Discard = null });
+        Assert.Null(((PutSubscription)ClusterRecords.Table.Read(omitted, "cp6")).Discard);
         Assert.True(read.Change.Authorization.IsGiven);
         Assert.False(read.Change.SigningSecret.IsGiven);
     }

@@ -28,7 +28,7 @@ internal static class ProblemSchema
                 "`syntax-error` if a filter or transformation cannot be parsed, `deep-merge` if its `merge()` is ambiguous, and "
                     + "`deep-nesting` if its parentheses are nested too deeply. `type-without-list` if it reads `type` although "
                     + "there is no list of event types, and `event-type-mismatch` if it does not fit the list. A dry run returns "
-                    + "`new-host` if a new host would get stored credentials. More codes may be added.");
+                    + "`new-host` if a new host would get stored credentials. Other codes exist, and more may be added.");
             Add("header", "The name of the custom header that is invalid, if the field is `headers`.");
             Add("trace_id", "Identifies the request's trace.");
             schema.Properties["rejection"] = new OpenApiSchema

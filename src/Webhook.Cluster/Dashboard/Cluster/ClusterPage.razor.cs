@@ -4,6 +4,7 @@ using MudBlazor;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Operations;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
 
@@ -15,12 +16,16 @@ public sealed partial class ClusterPage
     private ClusterView? _view;
     private Address? _oldest;
     private IReadOnlyList<NodeShards> _nodes = [];
+    private List<LostNode> _lost = [];
 
     [Inject]
     private ClusterInspector Inspector { get; set; } = null!;
 
     [Inject]
     private ShardWatcher Shards { get; set; } = null!;
+
+    [Inject]
+    private ClusterReports Reports { get; set; } = null!;
 
     [Inject]
     private ClusterOperations Operations { get; set; } = null!;
@@ -43,11 +48,12 @@ public sealed partial class ClusterPage
                     + "the other nodes take over its subscriptions, usually within a minute.");
             }
 
+            var remaining = _nodes.Count > all || _lost.Count > 0 ? "remaining " : "";
             var members = all switch
             {
                 0 => "This node is not a member of a cluster.",
-                1 => "This is the only node.",
-                _ => $"{(all == 2 ? "Both" : $"All {all}")} {(_nodes.Count > all ? "remaining " : "")}nodes are reachable.",
+                1 => $"This is the only {remaining}node.",
+                _ => $"{(all == 2 ? "Both" : $"All {all}")} {remaining}nodes are reachable.",
             };
             var removals = _nodes.Where(node => node.IsRemoved).ToList() switch
             {
@@ -55,12 +61,20 @@ public sealed partial class ClusterPage
                 [var node] => $"{node.Member.HostPort()} was removed. ",
                 var nodes => $"{nodes.Count} nodes were removed. ",
             };
+            var losses = _lost switch
+            {
+                [] => "",
+                [var node] => $" {node.Name} was lost at {TimeText.Utc(node.At)}, and has not come back. Check its log, and "
+                    + "restart or replace it.",
+                _ => $" {string.Join(", ", _lost.Select(node => node.Name))} were lost, and have not come back. Check their "
+                    + "logs, and restart or replace them.",
+            };
             var stalled = _nodes.SelectMany(node => node.Shards)
                 .Count(shard => shard.State is ShardState.Moving or ShardState.Silent);
             return stalled == 0
-                ? (all == 0 ? "warn" : "good", removals + members)
+                ? (all == 0 || _lost.Count > 0 ? "warn" : "good", removals + members + losses)
                 : ("warn", $"{removals}{members} {DisplayText.Format(stalled, "shard is", "shards are")} moving or not "
-                    + "responding.");
+                    + $"responding.{losses}");
         }
     }
 
@@ -75,10 +89,12 @@ public sealed partial class ClusterPage
     {
         var view = await Inspector.GetViewAsync(withRegions: false, cancellation);
         var oldest = Inspector.Oldest;
+        var reports = Reports.AskAsync(view, cancellation);
         var nodes = await Shards.ReadAsync(view, cancellation);
+        var lost = LostNode.FindAll(view, (await reports).Values);
         return () =>
         {
-            (_view, _oldest, _nodes) = (view, oldest, nodes);
+            (_view, _oldest, _nodes, _lost) = (view, oldest, nodes, lost);
             foreach (var (move, address) in _pending.Where(m => view.Members.All(v => v.Address != m.Address)).ToList())
             {
                 _pending.Remove((move, address));

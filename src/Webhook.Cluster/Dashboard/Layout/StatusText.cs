@@ -13,6 +13,7 @@ internal static class StatusText
         ProblemKind.QueueFull => "Queue full",
         ProblemKind.Rejected => "Events rejected",
         ProblemKind.Parked => "Events parked",
+        ProblemKind.ReplayStopped => "Replay stopped",
         ProblemKind.Deferred => "Events deferred",
         ProblemKind.FilterPassesNothing => "Filter passes nothing",
         ProblemKind.FilterFails => "Filter error",

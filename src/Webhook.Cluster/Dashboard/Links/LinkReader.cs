@@ -17,9 +17,21 @@ internal sealed record LinkReader(
     {
         if (Links.Decrypt(token ?? "") is not var (link, until))
         {
-            return Error(StatusCodes.Status410Gone, "This link has expired or is incomplete. Request a new link.");
+            const string Expired = "This link has expired or is incomplete. Request a new link.";
+            return (null, CustomerLinkEndpoints.Page(StatusCodes.Status410Gone, Expired));
         }
 
+        var (opened, status, error) = await CheckAsync(link, until, cancellation);
+        return (opened, opened is null ? CustomerLinkEndpoints.Page(status, error) : null);
+    }
+
+    /// <summary>Whether <paramref name="link"/> is known to have been revoked, or to have lost its subscription.</summary>
+    public async Task<bool> HasEndedAsync(CustomerLink link, CancellationToken cancellation) =>
+        (await CheckAsync(link, until: default, cancellation)).Status == StatusCodes.Status410Gone;
+
+    private async Task<(OpenedLink? Opened, int Status, string? Error)> CheckAsync(
+        CustomerLink link, DateTimeOffset until, CancellationToken cancellation)
+    {
         var reply = await Client.AskAsync(new GetSubscription(link.SubscriptionId), cancellation);
         if (reply.Rejection is { Reason: not CommandError.NotFound } rejected)
         {
@@ -46,7 +58,7 @@ internal sealed record LinkReader(
                     new OpenedLink(
                         link, until, view,
                         link.Contact is null || await Contacts.GetStatusAsync(view, cancellation) == ContactStatus.Confirmed),
-                    null);
+                    StatusCodes.Status200OK, null);
         }
         catch (Exception e) when (Database.IsFault(e))
         {
@@ -56,8 +68,7 @@ internal sealed record LinkReader(
         }
     }
 
-    private static (OpenedLink? Opened, IResult? Error) Error(int status, string text) =>
-        (null, CustomerLinkEndpoints.Page(status, text));
+    private static (OpenedLink? Opened, int Status, string? Error) Error(int status, string text) => (null, status, text);
 }
 
 /// <summary>A link whose token is valid. Without <paramref name="GrantsAccess"/>, it shows only the delivery status.</summary>

@@ -78,18 +78,12 @@ internal static class Alerts
             $"The database's loss from {FormatSecond(loss.Since)} to {FormatSecond(loss.Until)} is {loss.Result}. "
                 + LossRules.Explain(loss)));
 
-    /// <summary>Uses every node's report, because this node may have started after the loss.</summary>
     private static IEnumerable<Alert> ForLostMembers(OverviewData overview) =>
-        from report in overview.Reports.Values
-        from lost in report?.LostMembers?.AsEnumerable() ?? []
-        where overview.Cluster.Members.All(member => member.Address != lost.Key)
-        group lost.Value by ShardText.HostPort(lost.Key) into times
-        orderby times.Max() descending
-        select new Alert(
-            $"lost node {times.Key}", Severity.Warning,
-            $"{times.Key} was lost at {FormatSecond(times.Max())}, and has not come back. Other nodes take over its "
+        LostNode.FindAll(overview.Cluster, overview.Reports.Values).Select(lost => new Alert(
+            $"lost node {lost.Name}", Severity.Warning,
+            $"{lost.Name} was lost at {FormatSecond(lost.At)}, and has not come back. Other nodes take over its "
                 + "subscriptions. Check its log, and restart or replace it.",
-            "cluster");
+            "cluster"));
 
     private static string FormatSecond(DateTimeOffset time) => $"{time.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC";
 
@@ -268,6 +262,8 @@ internal static class Alerts
             ProblemKind.Parked => (
                 Severity.Warning,
                 $"{have} {DisplayText.Format(table.Parked, "parked event")}. Parked events are not retried until replayed."),
+            ProblemKind.ReplayStopped =>
+                (Severity.Warning, $"{have} a stopped replay. Its remaining events expire unless it is continued."),
             ProblemKind.Deferred => (Severity.Info, $"{have} events that are deferred after a refusal."),
             ProblemKind.Behind => (
                 Severity.Warning,

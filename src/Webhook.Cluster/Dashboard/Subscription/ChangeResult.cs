@@ -33,7 +33,9 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         }
 
         rejected = ExpressionErrors.Reword(rejected);
-        var text = rejected.Field is { } field ? $"{LabelFor(field)}: {rejected.Detail}" : rejected.Detail;
+        // Only an invalid value needs its field, even if no form has a label for it.
+        var label = LabelFor(rejected.Field) ?? (rejected.Reason == CommandError.Invalid ? rejected.Field : null);
+        var text = label is null ? rejected.Detail : $"{label}: {rejected.Detail}";
         return new(Severity.Error, text, rejected.ErrorKind) { Rejection = rejected };
     }
 
@@ -135,8 +137,9 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         result.Status is { } status ? HttpStatusText.Describe(status) : "No response";
 
     /// <summary>Maps an API field name to its form label.</summary>
-    private static string LabelFor(string field) => field switch
+    private static string? LabelFor(string? field) => field switch
     {
+        null => null,
         "callback_url" => "Callback URL",
         "authorization" => "Authorization header",
         "oauth" => "OAuth",
@@ -156,6 +159,6 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         "customer" => "Customer ID",
         "name" => "Name",
         "max_in_flight" => "Max concurrent requests",
-        _ => ExpressionErrors.LabelFor(field) ?? field,
+        _ => ExpressionErrors.LabelFor(field),
     };
 }

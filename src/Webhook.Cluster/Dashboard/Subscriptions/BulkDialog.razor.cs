@@ -28,6 +28,10 @@ public sealed partial class BulkDialog
     private SettingsInUse _inUse;
     private List<SubscriptionListRow> _operatorPauses = [];
     private List<SubscriptionListRow> _customerPauses = [];
+
+    /// <summary>The paused subscriptions that match everything but the status filter.</summary>
+    private List<SubscriptionListRow> _keptPauses = [];
+
     private SortedSet<string> _stillPaused = [];
     private BulkRun? _run;
     private bool _ended;
@@ -109,7 +113,7 @@ public sealed partial class BulkDialog
             var (total, firstIds) = await FindAsync(Filter);
             if (Action.EndsPauses && !Filter.ExcludesPaused)
             {
-                var paused = await ListPausedAsync();
+                var paused = await ListPausedAsync(ListFilter);
                 _operatorPauses = paused.FindAll(row => row.PausedBy?.Contains(PauseOwner.Operator) == true);
                 _customerPauses = paused.FindAll(row => row.PausedBy?.Contains(PauseOwner.Customer) == true);
                 var ids = _operatorPauses.Select(row => row.Id).ToHashSet(StringComparer.Ordinal);
@@ -118,6 +122,7 @@ public sealed partial class BulkDialog
                 listed -= paused.Count - _operatorPauses.Count;
             }
 
+            await FindKeptPausesAsync();
             _leftOut = listed - total;
             _firstIds = firstIds;
             _total = total;
@@ -143,9 +148,17 @@ public sealed partial class BulkDialog
         return (count, LabelsOf(rows));
     }
 
-    private async Task<List<SubscriptionListRow>> ListPausedAsync()
+    private async Task FindKeptPausesAsync()
     {
-        var filter = ListFilter with { Phase = nameof(Phase.Paused) };
+        if (Action.EndsPauses && Filter.ExcludesPaused)
+        {
+            _keptPauses = await ListPausedAsync(ListFilter with { Problem = null, Failing = false });
+        }
+    }
+
+    private async Task<List<SubscriptionListRow>> ListPausedAsync(SubscriptionListFilter among)
+    {
+        var filter = among with { Phase = nameof(Phase.Paused) };
         var rows = new List<SubscriptionListRow>();
         while (await Search.PageAsync(filter, rows.LastOrDefault()?.Id, before: null, PausesPerPage, Disposed) is [_, ..] page)
         {
@@ -188,6 +201,7 @@ public sealed partial class BulkDialog
         try
         {
             await run.RunAsync(Filter, stop);
+            await FindKeptPausesAsync();
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {

@@ -75,6 +75,16 @@ public sealed class AuditTable(Database database) : IExpiringTable
         return new AuditList(changes, found.Count > limit ? $"{changes[^1].Id}" : null);
     }
 
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<bool> HasChangeSinceAsync(string change, DateTimeOffset since, CancellationToken cancellationToken)
+    {
+        await database.EnsureAsync(Definition, cancellationToken);
+        var first = AuditEntry.FirstIdAt(since);
+        return await database.ReadAsync(
+            connection => connection.GetTable<AuditEntry>().AnyAsync(r => r.Id >= first && r.Change == change, cancellationToken),
+            cancellationToken);
+    }
+
     /// <summary>Deletes entries older than <paramref name="cutoff"/>, in batches.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task DeleteBeforeAsync(DateTimeOffset cutoff, CancellationToken cancellationToken)
@@ -119,6 +129,9 @@ public sealed record AuditEntry(
 {
     /// <summary>The value of <see cref="By"/> for changes made through a customer portal link.</summary>
     public const string PortalLink = "customer's link";
+
+    /// <summary>Starts the <see cref="Detail"/> of a reactivation, whose released name is <c>create</c>.</summary>
+    public const string Reactivated = "reactivated";
 
     /// <summary>The change was made.</summary>
     public const string Done = "done";

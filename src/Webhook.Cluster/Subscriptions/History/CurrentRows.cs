@@ -66,7 +66,7 @@ internal sealed class CurrentRows(JournalReader journal, string id, GenerationSt
         var query = EventMentions.Query(id, last, [.. byId.Select(group => group.Key)]) with
         {
             From = rows.Min(row => row.View.Place) + 1,
-            Manifests = EventHistory.Outcomes,
+            Manifests = WithOutcomes,
         };
         await foreach (var record in journal.ReadAsync(query, cancellation))
         {

@@ -91,7 +91,7 @@ internal sealed class EventDropper(SubscriptionClient client, string id)
                 {
                     return dropped == 0
                         ? rejected
-                        : rejected with { Detail = $"{rejected.Detail} Events dropped so far: {dropped}." };
+                        : rejected with { Detail = $"{rejected.Detail} Events discarded so far: {dropped}." };
                 }
             }
         }

@@ -15,6 +15,11 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// </summary>
 internal sealed class EventLookup
 {
+    /// <summary>The error detail for an event that is unknown or has expired.</summary>
+    public const string NotFoundDetail =
+        "No event with this id or sequence number was found. If it was discarded, or delivered before the retention period, its "
+            + "payload has been deleted; check the delivery statement.";
+
     /// <summary>The reply if <see cref="StoppedEarly"/> is set and an event was not found.</summary>
     public static readonly CommandRejected Incomplete = new(
         CommandError.Conflict, CommandRejected.EventField,
@@ -165,7 +170,10 @@ internal sealed class EventLookup
             EventsDelivered e => e.Deliveries.Reverse().Select(d =>
                 new EventLocation(d.Attempt.EventId, d.Attempt.Number, d.Attempt.PayloadRecord, row.Record)),
             DeliveredEventReplayed e => [new EventLocation(e.EventId, e.Number, row.Record, row.Record)],
-            _ => [],
+            SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+                or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventAccepted or EventsAccepted
+                or EventRefused or TransformationFailed or AttemptFailed or ParkedEventReplayed or EventDropped or EventsErased
+                or EventsNumbered or EventsSummarized or OperatorsNotified => [],
         });
 
     private List<RecordRange> FollowUpsFrom(long record) =>
@@ -181,7 +189,7 @@ internal sealed class EventLookup
             return;
         }
 
-        string[] manifests = [.. EventHistory.Outcomes, JournalRecords.NumberedEventReplayed];
+        string[] manifests = [.. WithOutcomes, JournalRecords.NumberedEventReplayed];
         await foreach (var row in _scan.ReadBackwardsAsync(ranges, manifests, bytes, cancellation))
         {
             foreach (var location in LocationsIn(row).Where(location => missing.Remove(key(location))))

@@ -8,7 +8,7 @@ internal static class EventResolver
 {
     private static readonly CommandRejected NotHeld = new(
         CommandError.NotFound, CommandRejected.EventField,
-        "No queued or parked event has this sequence number. Delivered events cannot be dropped.");
+        "No queued or parked event has this sequence number. Delivered events cannot be discarded.");
 
     /// <summary>Returns <c>NotFound</c> for the field <c>event</c> if the event is neither queued nor parked.</summary>
     public static async Task<Result<EventView>> FindHeldAsync(

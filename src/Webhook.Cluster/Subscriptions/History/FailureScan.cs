@@ -84,6 +84,9 @@ internal sealed class FailureScan(JournalReader journal, string id, GenerationSt
         AttemptFailed e => e.Attempt,
         EventRefused e => e.Attempt,
         TransformationFailed e => e.Attempt,
-        _ => null,
+        SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+            or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventAccepted or EventsAccepted
+            or EventsDelivered or ParkedEventReplayed or DeliveredEventReplayed or EventDropped or EventsErased or EventsNumbered
+            or EventsSummarized or OperatorsNotified => null,
     };
 }

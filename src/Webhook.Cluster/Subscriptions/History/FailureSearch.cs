@@ -5,7 +5,8 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Lists the attempts within the retention period that delivered nothing, newest first.</summary>
-internal sealed class FailureSearch(SubscriptionClient client, EventHistory history, DeliveryPolicy policy, TimeProvider clock)
+internal sealed class FailureSearch(
+    SubscriptionClient client, JournalReader journal, SearchLimiter limiter, DeliveryPolicy policy, TimeProvider clock)
 {
     public async Task<Result<AttemptList>> PageAsync(string id, long? after, int limit, CancellationToken cancellation)
     {
@@ -15,6 +16,9 @@ internal sealed class FailureSearch(SubscriptionClient client, EventHistory hist
             return start.Rejection;
         }
 
-        return await history.FailedAsync(id, start.Value, clock.GetUtcNow() - policy.Retention, after, limit, cancellation);
+        var since = clock.GetUtcNow() - policy.Retention;
+        return await limiter.RunAsync(
+            id, () => new FailureScan(journal, id, start.Value, limiter.Timeout).ReadAsync(since, after, limit, cancellation),
+            cancellation);
     }
 }

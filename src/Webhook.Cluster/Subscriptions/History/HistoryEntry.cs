@@ -52,7 +52,9 @@ internal sealed record HistoryEntry(HistoryStep Step, EventSummary Event, DateTi
         ],
         EventsErased e => e.GetKeys().Select(key =>
             new HistoryEntry(HistoryStep.Erased, new(0, key.EventId), e.At) { AcceptedAt = key.At, Place = EventPlace.Gone }),
-        _ => [],
+        SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+            or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventsAccepted or EventsNumbered
+            or OperatorsNotified => [],
     };
 
     /// <summary>Turns a subscription's reply about a queued or parked event into an entry.</summary>

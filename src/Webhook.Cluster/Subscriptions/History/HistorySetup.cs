@@ -1,4 +1,5 @@
 using Webhook.Cluster.Repair;
+using Webhook.Cluster.Subscriptions.Listing;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
@@ -6,7 +7,10 @@ internal static class HistorySetup
 {
     public static IServiceCollection AddWebhookHistory(this IServiceCollection services) => services
         .AddSingleton<JournalReader>()
-        .AddSingleton(CreateHistory)
+        .AddSingleton(CreateReplayCache)
+        .AddSingleton<SearchLimiter>()
+        .AddSingleton<EventHistory>()
+        .AddSingleton<PastEvents>()
         .AddSingleton<EventSearch>()
         .AddSingleton<EventCounter>()
         .AddSingleton<FailureSearch>()
@@ -16,12 +20,13 @@ internal static class HistorySetup
         .AddSingleton<Replayer>()
         .AddSingleton<ReplayTable>()
         .AddSingleton<ReplayTracker>()
+        .AddSingleton<IStoppedReplays, StoppedReplays>()
         .AddSingleton<StatementReader>();
 
-    private static EventHistory CreateHistory(IServiceProvider services)
+    private static ReplayCache CreateReplayCache(IServiceProvider services)
     {
-        var history = new EventHistory(services.GetRequiredService<JournalReader>());
-        services.GetRequiredService<RepairRounds>().Begun += history.ClearCache;
-        return history;
+        var replays = new ReplayCache(services.GetRequiredService<JournalReader>());
+        services.GetRequiredService<RepairRounds>().Begun += replays.Clear;
+        return replays;
     }
 }

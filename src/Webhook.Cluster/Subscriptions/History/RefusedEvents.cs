@@ -9,7 +9,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Compares recently refused events with recently delivered events.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The locks have no wait handle, so there is nothing to release.")]
-public sealed class RefusedEvents(SubscriptionClient client, EventSearch events, EventHistory history)
+public sealed class RefusedEvents(SubscriptionClient client, EventSearch events, PastEvents history)
 {
     /// <summary>The maximum number of events on each side of the comparison.</summary>
     public const int MaxCompared = 50;

@@ -13,7 +13,10 @@ public sealed class RemovedEvents
     {
         EventDropped dropped => [new EventKey(dropped.EventId, null)],
         EventsErased erased => erased.GetKeys(),
-        _ => [],
+        SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+            or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventAccepted or EventsAccepted
+            or EventsDelivered or EventRefused or TransformationFailed or AttemptFailed or ParkedEventReplayed
+            or DeliveredEventReplayed or EventsNumbered or EventsSummarized or OperatorsNotified => [],
     };
 
     /// <summary>Whether a record after <paramref name="record"/> removed the event.</summary>

@@ -28,7 +28,7 @@ internal sealed class LearnerRecords(LearnerKey learner)
     /// <summary>Selects the records whose payloads can outlive the summary of their event.</summary>
     public static Expression<Func<JournalRecord, bool>> PayloadCopies =>
         r => Replays.Contains(r.Manifest)
-            || (EventHistory.Outcomes.Contains(r.Manifest) && JournalReader.PositionOf(r.Message, LateCopy) > 0);
+            || (HistoryRecords.WithOutcomes.Contains(r.Manifest) && JournalReader.PositionOf(r.Message, LateCopy) > 0);
 
     public LearnerKey Learner => learner;
 
@@ -56,7 +56,7 @@ internal sealed class LearnerRecords(LearnerKey learner)
                 && (matchesAll
                     || PositionInLowerCase(r.Message, text) > 0
                     || (hasTwoTexts && PositionInLowerCase(r.Message, otherText) > 0)))
-            || (EventHistory.Outcomes.Contains(r.Manifest)
+            || (HistoryRecords.WithOutcomes.Contains(r.Manifest)
                 && (JournalReader.PositionOf(r.Message, LateCopy) > 0 || JournalReader.PositionOf(r.Message, HashedLearner) > 0));
         var condition = others.Body;
         foreach (var hash in Hashes.Select(ToBytes))

@@ -100,7 +100,7 @@ internal sealed class RelatedEvents(string subscriptionId, LearnerTrails trails,
             return;
         }
 
-        var path = hasPayload ? PathOf(eventId, entry.Event.Number) : SubscriptionPath;
+        var path = hasPayload ? PathOf(eventId, entry.Event.Number) : $"{SubscriptionPath}?tab=statements";
         var related = new RelatedEvent(subscriptionId, eventId, entry.AcceptedAt ?? entry.WrittenAt, path)
         {
             UserId = userId,

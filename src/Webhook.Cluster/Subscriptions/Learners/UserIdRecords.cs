@@ -50,7 +50,7 @@ internal sealed class UserIdRecords
         var (first, last) = followUps.Count == 0 ? (1, 0) : (followUps[0].First, followUps[^1].Last);
         Expression<Func<JournalRecord, bool>> others = r => r.Manifest == JournalRecords.EventDropped
             || (allSummaries && Summaries.Contains(r.Manifest))
-            || (EventHistory.Outcomes.Contains(r.Manifest)
+            || (HistoryRecords.WithOutcomes.Contains(r.Manifest)
                 && ((r.SequenceNumber >= first && r.SequenceNumber <= last && JournalReader.PositionOf(r.Message, LateCopy) > 0)
                     || (hasDroppedReplay && JournalReader.PositionOf(r.Message, HashedLearner) > 0)));
         var searches = _texts.Select(text => Contains(WithText, text))

@@ -43,7 +43,7 @@ public static class ProblemQuery
     }
 
     internal static IQueryable<MaskedRow> AddMasks(
-        IQueryable<RowConditions> rows, IQueryable<string> rejected, DateTimeOffset now)
+        IQueryable<RowConditions> rows, IQueryable<string> rejected, IQueryable<string> stoppedReplays, DateTimeOffset now)
     {
         var expiresBefore = now + StatusRules.CertificateWarningPeriod;
         return rows.Select(r => new MaskedRow
@@ -58,6 +58,7 @@ public static class ProblemQuery
                 r.IsFull ? BitOf(ProblemKind.QueueFull) : 0,
                 rejected.Contains(r.Row.Id) ? BitOf(ProblemKind.Rejected) : 0,
                 r.Row.Parked > 0 ? BitOf(ProblemKind.Parked) : 0,
+                stoppedReplays.Contains(r.Row.Id) ? BitOf(ProblemKind.ReplayStopped) : 0,
                 r.HasFacts && r.Row.Deferred > 0 ? BitOf(ProblemKind.Deferred) : 0,
                 r.IsBehind ? BitOf(ProblemKind.Behind) : 0,
                 r.HasFacts && r.Row.FilterLeftOut >= StatusRules.MinLeftOut ? BitOf(ProblemKind.FilterPassesNothing) : 0,

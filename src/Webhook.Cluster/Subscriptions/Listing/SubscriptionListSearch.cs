@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.RegularExpressions;
 using LinqToDB;
 using LinqToDB.Async;
 using Webhook.Delivery;
@@ -9,7 +11,7 @@ namespace Webhook.Cluster.Subscriptions.Listing;
 /// <summary>Queries the subscription list. In id order it uses keyset pagination, so every page is equally fast.</summary>
 public sealed class SubscriptionListSearch(
     SubscriptionListTable table, IRejectedSubscriptions? rejections = null, DeliveryOptions? delivery = null,
-    TimeProvider? clock = null)
+    TimeProvider? clock = null, IStoppedReplays? replays = null)
 {
     /// <summary>
     /// Returns a page of rows in ordinal id order: the first rows after <paramref name="after"/>, or the last rows before
@@ -96,14 +98,16 @@ public sealed class SubscriptionListSearch(
         CancellationToken cancellationToken)
     {
         await (rejections?.EnsureAsync(cancellationToken) ?? Task.CompletedTask);
+        await (replays?.EnsureAsync(cancellationToken) ?? Task.CompletedTask);
         return await table.ReadAsync(
             connection =>
             {
                 var rows = connection.GetTable<SubscriptionListRecord>();
-                var rejected = rejections?.GetIds(connection) ?? rows.Where(_ => false).Select(r => r.Id);
+                var none = rows.Where(_ => false).Select(r => r.Id);
+                var rejected = rejections?.GetIds(connection) ?? none;
                 var now = (clock ?? TimeProvider.System).GetUtcNow();
                 var filtered = filter.Apply(RowConditions.From(rows, delivery ?? new DeliveryOptions(), now), rejected);
-                var masked = ProblemQuery.AddMasks(filtered, rejected, now);
+                var masked = ProblemQuery.AddMasks(filtered, rejected, replays?.GetIds(connection) ?? none, now);
                 if (filter.Problem is null)
                 {
                     return read(filtered.Select(r => r.Row), masked);
@@ -142,7 +146,7 @@ internal enum SubscriptionScope
 /// <param name="Rejected">Only subscriptions with unresolved rejections.</param>
 /// <param name="NearlyFull">Only subscriptions whose queue is nearly full, excluding cancelled subscriptions.</param>
 /// <param name="Host">Only subscriptions with exactly this host, or this URL's host; null or blank for any host.</param>
-public sealed record SubscriptionListFilter(
+public sealed partial record SubscriptionListFilter(
     string? Phase = null, string? Text = null, bool WithParked = false, int MinEvents = 0, bool Failing = false,
     string? Problem = null, bool Rejected = false, bool NearlyFull = false, string? Host = null)
 {
@@ -170,10 +174,13 @@ public sealed record SubscriptionListFilter(
     /// <summary>Leaves out the subscriptions that a bulk action cannot change.</summary>
     internal SubscriptionScope Scope { get; init; }
 
+    [GeneratedRegex(@"^(localhost|\[[0-9a-f:.]+\]|[^.:/]+(\.[^.:/]+)+)(:[0-9]+$|(:[0-9]+)?/)", RegexOptions.IgnoreCase)]
+    private static partial Regex HostWithPortOrPath { get; }
+
     private string[] Words =>
     [
         // Words beyond the limit stay together and match nothing: ignoring them would widen a bulk action.
-        .. (Text ?? "").Split((char[]?)null, MaxWords, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+        .. Clean(Text).Split((char[]?)null, MaxWords, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .Select(typed => typed.Trim(Punctuation) is { Length: > 0 } trimmed ? trimmed : typed),
     ];
 
@@ -182,11 +189,11 @@ public sealed record SubscriptionListFilter(
 
     /// <summary>The hosts that must match exactly, without the rest of a URL, which can be secret.</summary>
     internal IEnumerable<string> ExactHosts =>
-        (string.IsNullOrWhiteSpace(Host) ? Words.Where(IsUrl) : Words.Where(IsUrl).Prepend(Host.Trim()))
+        (Clean(Host) is { Length: > 0 } host ? Words.Where(IsUrl).Prepend(host) : Words.Where(IsUrl))
             .Select(text => ParseUrl(text)?.Host ?? "(invalid host)");
 
     /// <summary>The host that stands in for a URL or a host with a port, because rows have only hosts; otherwise null.</summary>
-    internal string? HostOfUrl => Words.Where(IsUrl).Append(Host?.Trim() ?? "")
+    internal string? HostOfUrl => Words.Where(IsUrl).Append(Clean(Host))
         .Select(text => ParseUrl(text) is { } url && !url.Host.Equals(text, StringComparison.OrdinalIgnoreCase) ? url.Host : null)
         .FirstOrDefault(host => host is not null);
 
@@ -306,8 +313,16 @@ public sealed record SubscriptionListFilter(
             select r;
     }
 
-    private static bool IsUrl(string word) => word.Contains("://", StringComparison.Ordinal);
+    /// <summary>Removes invisible characters, except for spaces, and the joiners that names in some scripts contain.</summary>
+    private static string Clean(string? text) => InvisibleCharacters.Trim(string.Concat((text ?? "").EnumerateRunes()
+        .Where(rune => !InvisibleCharacters.IsInvisible(rune) || Rune.IsWhiteSpace(rune) || rune.Value is 0x200C or 0x200D)));
+
+    private static bool HasScheme(string word) => word.Contains("://", StringComparison.Ordinal);
+
+    private static bool IsUrl(string word) => HasScheme(word) || HostWithPortOrPath.IsMatch(word);
 
     private static Uri? ParseUrl(string text) =>
-        Uri.TryCreate(IsUrl(text) ? text : $"https://{text}", UriKind.Absolute, out var url) && url.Host.Length > 0 ? url : null;
+        Uri.TryCreate(HasScheme(text) ? text : $"https://{text}", UriKind.Absolute, out var url) && url.Host.Length > 0
+            ? url
+            : null;
 }

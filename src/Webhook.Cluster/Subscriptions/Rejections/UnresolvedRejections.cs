@@ -15,29 +15,11 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// </summary>
 public sealed class UnresolvedRejections(Database database) : IRejectedSubscriptions
 {
-    /// <summary>A subscription's status stays available while the database hangs.</summary>
-    private static readonly TimeSpan ViewTimeout = TimeSpan.FromSeconds(4);
-
-    public async Task<SubscriptionView> AddToAsync(SubscriptionView view, CancellationToken cancellationToken)
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<SubscriptionView> AddToAsync(SubscriptionView view, CancellationToken cancellationToken) => view with
     {
-        if (view.Phase == Phase.Cancelled)
-        {
-            return view;
-        }
-
-        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        timeout.CancelAfter(ViewTimeout);
-        try
-        {
-            var summaries = await SummarizeAsync([view.Id], timeout.Token).WaitAsync(timeout.Token);
-            return view with { Rejected = summaries.GetValueOrDefault((view.Id, view.Generation)) };
-        }
-        catch (Exception e) when (
-            !cancellationToken.IsCancellationRequested && (e is OperationCanceledException || Database.IsFault(e)))
-        {
-            return view with { RejectionsUnchecked = true };
-        }
-    }
+        Rejected = (await SummarizeAsync([view.Id], cancellationToken)).GetValueOrDefault((view.Id, view.Generation)),
+    };
 
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<List<SubscriptionListRow>> AddToAsync(

@@ -12,41 +12,29 @@ internal static class PayloadRemoval
     /// <param name="keepsDeliveries">Whether to keep deliveries, replays and tombstones. False once they are summarized.</param>
     /// <param name="keepsIds">Whether a tombstone keeps the event's id and the hash of its learner.</param>
     public static SubscriptionEvent? Apply(
-        SubscriptionEvent record, Func<EventKey, bool> keeps, bool keepsDeliveries, bool keepsIds = false)
-    {
-        switch (record)
+        SubscriptionEvent record, Func<EventKey, bool> keeps, bool keepsDeliveries, bool keepsIds = false) =>
+        record switch
         {
-            case DeliveredEventReplayed replayed:
-                var isKept = keeps(new(replayed.EventId, replayed.AcceptedAt ?? replayed.At));
-                return isKept || (keepsDeliveries && replayed.Payload.IsEmpty) ? record
-                    : keepsDeliveries ? replayed with { Payload = ReadOnlyMemory<byte>.Empty }
-                    : null;
-            case ParkedEventReplayed replayed:
-                return keeps(new(replayed.EventId, replayed.AcceptedAt ?? replayed.At)) ? record : null;
-            case EventAccepted or EventsDelivered or EventsAccepted:
-                break;
-            default:
-                return record;
-        }
-
-        var before = record.Parts.OfType<EventsDelivered>().FirstOrDefault();
-        var delivered = keepsDeliveries && before is not null ? WithoutCopies(before, keeps) : null;
-        var accepted = record.Parts.OfType<EventAccepted>().ToList();
-        var kept = accepted.Select(e => keeps(new(e.EventId, e.At)) ? e : keepsDeliveries ? TombstoneOf(e, keepsIds) : null)
-            .OfType<EventAccepted>().ToList();
-        return kept.Count == 0 ? delivered
-            : kept.SequenceEqual<object>(accepted, ReferenceEqualityComparer.Instance) && ReferenceEquals(delivered, before)
-                ? record
-            : new EventsAccepted(delivered, kept);
-    }
+            DeliveredEventReplayed e when keeps(new(e.EventId, e.AcceptedAt ?? e.At)) => record,
+            DeliveredEventReplayed when !keepsDeliveries => null,
+            DeliveredEventReplayed e => e.Payload.IsEmpty ? record : e with { Payload = ReadOnlyMemory<byte>.Empty },
+            ParkedEventReplayed e => keeps(new(e.EventId, e.AcceptedAt ?? e.At)) ? record : null,
+            EventAccepted or EventsDelivered or EventsAccepted => ApplyToBatch(record, keeps, keepsDeliveries, keepsIds),
+            SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+                or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventRefused or TransformationFailed
+                or AttemptFailed or EventDropped or EventsErased or EventsNumbered or EventsSummarized
+                or OperatorsNotified => record,
+        };
 
     /// <summary>
     /// Removes the payloads of erased events, and the endpoint's responses to them. An attempt has no acceptance time, so
     /// responses to other events with the same id are removed too. With <paramref name="keepsIds"/>, the events stay in
     /// delivery statements and learner searches.
     /// </summary>
-    public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<EventKey, bool> isErased, bool keepsIds = false) =>
-        Apply(record, key => !isErased(key), keepsDeliveries: true, keepsIds) switch
+    public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<EventKey, bool> isErased, bool keepsIds = false)
+    {
+        var remaining = Apply(record, key => !isErased(key), keepsDeliveries: true, keepsIds);
+        return remaining switch
         {
             EventRefused e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutResponse() },
             TransformationFailed e when HasErasedResponse(e.Attempt, isErased) =>
@@ -63,8 +51,27 @@ internal static class PayloadRemoval
             {
                 Events = [.. e.Events.Select(s => isErased(new(s.EventId, s.AcceptedAt)) ? s.Erased() : s)],
             },
-            var remaining => remaining,
+            null or SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+                or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventAccepted or EventsAccepted
+                or EventsDelivered or EventRefused or TransformationFailed or AttemptFailed or ParkedEventReplayed
+                or DeliveredEventReplayed or EventDropped or EventsErased or EventsNumbered or EventsSummarized
+                or OperatorsNotified => remaining,
         };
+    }
+
+    private static SubscriptionEvent? ApplyToBatch(
+        SubscriptionEvent record, Func<EventKey, bool> keeps, bool keepsDeliveries, bool keepsIds)
+    {
+        var before = record.Parts.OfType<EventsDelivered>().FirstOrDefault();
+        var delivered = keepsDeliveries && before is not null ? WithoutCopies(before, keeps) : null;
+        var accepted = record.Parts.OfType<EventAccepted>().ToList();
+        var kept = accepted.Select(e => keeps(new(e.EventId, e.At)) ? e : keepsDeliveries ? TombstoneOf(e, keepsIds) : null)
+            .OfType<EventAccepted>().ToList();
+        return kept.Count == 0 ? delivered
+            : kept.SequenceEqual<object>(accepted, ReferenceEqualityComparer.Instance) && ReferenceEquals(delivered, before)
+                ? record
+            : new EventsAccepted(delivered, kept);
+    }
 
     /// <summary>Keeps only what places the event in a delivery statement.</summary>
     private static EventAccepted? TombstoneOf(EventAccepted accepted, bool keepsId) => accepted switch

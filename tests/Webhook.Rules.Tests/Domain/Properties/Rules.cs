@@ -101,7 +101,9 @@ internal sealed partial class Rules(TestSubscription subscription)
 
         Assert.Equal(_replayed.Text, Dump.Of(subscription.Durable));
         Assert.Equal(
-            subscription.Unconfirmed.Any() ? Dump.Of(TestSubscription.Replayed(subscription.Journal.Concat(subscription.Unconfirmed))) : _replayed.Text,
+            subscription.Unconfirmed.Any()
+                ? Dump.Of(TestSubscription.Replayed(subscription.Journal.Concat(subscription.Unconfirmed)))
+                : _replayed.Text,
             Dump.Of(subscription.Ahead));
     }
 

@@ -59,6 +59,7 @@ public sealed class ErrorSummaryTests
     [Theory]
     [InlineData(ErrorKind.NoResponse)]
     [InlineData(ErrorKind.Transformation)]
+    [InlineData(ErrorKind.UnselectedType)]
     [InlineData(ErrorKind.NodeFault)]
     [InlineData(ErrorKind.PlainHttp)]
     [InlineData(ErrorKind.ReservedAddress)]

@@ -80,7 +80,7 @@ public sealed class EventLookupTests : IDisposable
 
         // A page of the list that ends at the first delivery omits it, because the event was replayed later.
         var start = SubscriptionViews.StartOf(journal.State);
-        var page = await new EventHistory(new JournalReader(_database))
+        var page = await JournalReaders.History(new JournalReader(_database))
             .DeliveredAsync(Id, start, new EventFilter(EventFilter.Delivered), between.First, limit: 1, CancellationToken.None);
         Assert.Empty(page.Events);
     }
@@ -97,7 +97,7 @@ public sealed class EventLookupTests : IDisposable
         journal.Deliver(journal.Held);
         Pad(journal, JournalReader.Window);
         await journal.FlushAsync();
-        var lookup = await new EventHistory(new JournalReader(_database)).LookupAsync(Id, new GenerationStart(1), CancellationToken.None);
+        var lookup = await JournalReaders.LookupAsync(new JournalReader(_database), Id, new GenerationStart(1));
         Assert.NotNull((await ReadTrailAsync(lookup, "#1")).Delivery);
     }
 
@@ -115,7 +115,7 @@ public sealed class EventLookupTests : IDisposable
         foreach (var upgradedAt in new long?[] { null, journal.State.LastRecord })
         {
             var start = new GenerationStart(1) { FollowUpsFrom = upgradedAt, Latest = journal.State.LastRecord };
-            var lookup = await new EventHistory(new JournalReader(_database)).LookupAsync(Id, start, CancellationToken.None);
+            var lookup = await JournalReaders.LookupAsync(new JournalReader(_database), Id, start);
             Assert.False((await ReadTrailAsync(lookup, "#1")).Payload.IsEmpty);
         }
     }
@@ -210,7 +210,7 @@ public sealed class EventLookupTests : IDisposable
 
         await journal.FlushAsync();
         var filter = new EventFilter(EventFilter.Delivered, "learner", DateTimeOffset.MinValue, SimulatedJournal.Start.AddHours(2));
-        var page = await new EventHistory(new JournalReader(_database), maxScannedRecords: 1)
+        var page = await JournalReaders.History(new JournalReader(_database), maxScannedRecords: 1)
             .DeliveredAsync(Id, new GenerationStart(1), filter, null, 25, CancellationToken.None);
         Assert.Equal(["e2", "e1"], page.Events.Select(e => e.EventId));
     }
@@ -239,7 +239,7 @@ public sealed class EventLookupTests : IDisposable
     {
         await journal.FlushAsync();
         var start = SubscriptionViews.StartOf(journal.State);
-        return await new EventHistory(new JournalReader(_database)).LookupAsync(Id, start, CancellationToken.None);
+        return await JournalReaders.LookupAsync(new JournalReader(_database), Id, start);
     }
 
     /// <summary>The events that a replay of these references would queue.</summary>

@@ -42,7 +42,7 @@ public sealed class LateResultsTests
 
         async Task<IReadOnlyList<EventView>> ListAsync(EventFilter filter)
         {
-            var history = new EventHistory(new JournalReader(database));
+            var history = JournalReaders.History(new JournalReader(database));
             return (await history.DeliveredAsync("a", new GenerationStart(1), filter, null, 10, CancellationToken.None)).Events;
         }
     }
@@ -63,7 +63,7 @@ public sealed class LateResultsTests
         Assert.Empty(await reader.RowsAsync("a", [late.PayloadRecord]));
         var day = new EventFilter(EventFilter.Delivered, Until: SimulatedJournal.Start.AddDays(1)) { By = EventTime.Accepted };
 
-        var page = await new EventHistory(reader)
+        var page = await JournalReaders.History(reader)
             .DeliveredAsync("a", SubscriptionViews.StartOf(journal.State), day, null, 10, CancellationToken.None);
 
         Assert.Equal([late.EventId], page.Events.Select(e => e.EventId));
@@ -90,11 +90,10 @@ public sealed class LateResultsTests
         PassHours(100);
         await journal.FlushAsync();
 
-        var history = new EventHistory(new JournalReader(database, pageSize: 4), maxScannedRecords: 50)
-        {
-            // Only the record limit may end a page, however slow the machine is.
-            SearchTimeout = TimeSpan.MaxValue,
-        };
+        var reader = new JournalReader(database, pageSize: 4);
+        // Only the record limit may end a page, however slow the machine is.
+        var limiter = new SearchLimiter { Timeout = TimeSpan.MaxValue };
+        var history = new EventHistory(reader, new ReplayCache(reader), limiter, maxScannedRecords: 50);
         var filter = new EventFilter(EventFilter.All, Until: SimulatedJournal.Start.AddMinutes(1)) { By = EventTime.Accepted };
         var start = SubscriptionViews.StartOf(journal.State);
         var first = await history.DeliveredAsync("a", start, filter, null, 1, CancellationToken.None);
@@ -121,7 +120,7 @@ public sealed class LateResultsTests
         await SchemaCreationService.CreateAsync(database, CancellationToken.None);
         using var journal = new SimulatedJournal(database, "a");
         var reader = new JournalReader(database);
-        var history = new EventHistory(reader);
+        var history = JournalReaders.History(reader);
         var replayWaited = journal.Accept(1)[0];
         var replayWasParked = journal.Accept(1)[0];
         var waited = journal.Accept(1)[0];
@@ -178,11 +177,11 @@ public sealed class LateResultsTests
 
         async Task<EventDelay?> OpenAsync(EventView row)
         {
-            var lookup = await history.LookupAsync("a", start, CancellationToken.None);
+            var lookup = await JournalReaders.LookupAsync(reader, "a", start);
             var location = (await lookup.FindAsync([row.EventId], CancellationToken.None))[row.EventId];
             var trail = (await lookup.ReadTrailAsync(location, isHeld: false, CancellationToken.None))!;
             Queueing[] unproven = trail.Unproven is { } queueing ? [queueing] : [];
-            var earlier = await history.FindEarlierOutcomesAsync("a", start, unproven, CancellationToken.None);
+            var earlier = await new EarlierOutcomeScan(reader, "a", start.Record).FindAsync(unproven, CancellationToken.None);
             return Summarize(trail, earlier.GetValueOrDefault(row.Number));
         }
 

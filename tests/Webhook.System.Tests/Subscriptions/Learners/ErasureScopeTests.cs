@@ -95,7 +95,7 @@ public sealed class ErasureScopeTests(OwnNode own) : IClassFixture<OwnNode>
         journal.Write(new EventsErased(["reused"], journal.Now) { Events = [new("reused", SimulatedJournal.Start.AddHours(erased))] });
         await journal.DeleteDiscardedAsync();
 
-        var replayable = await new EventHistory(new JournalReader(database))
+        var replayable = await JournalReaders.Past(new JournalReader(database))
             .ReplayableAsync("a", new(1), new(SimulatedJournal.Start, journal.Now.AddHours(1)), _ => false, default)
             .ToListAsync();
         Assert.Equal(Payload($"learner-{3 - erased}"), Encoding.UTF8.GetString(Assert.Single(replayable).Event.Payload.Span));

@@ -45,8 +45,8 @@ public sealed class ProblemQueryTests : IDisposable
         Assert.Equal(worst.Order(), worst);
 
         var counts = await search.CountProblemsAsync();
-        // Rejections are in another table.
-        foreach (var name in ProblemQuery.Names.Except(["rejected"]))
+        // Rejections and replays are in other tables.
+        foreach (var name in ProblemQuery.Names.Except(["rejected", "replay_stopped"]))
         {
             var expected = rows.Where(row => IsSelected(row, name)).Select(row => row.Id).Order(StringComparer.Ordinal).ToList();
             Assert.NotEmpty(expected);
@@ -59,6 +59,18 @@ public sealed class ProblemQueryTests : IDisposable
             .Count(row => row.Undelivered + row.Parked >= 8_000 || row.Facts?.HeldBytes >= 0.8 * DeliveryPolicy.MaxBytes);
         Assert.Equal((counts["queue_full"], counts["behind"], nearlyFull), (totals.Full, totals.Behind, totals.NearlyFull));
         Assert.Equal(nearlyFull, await search.CountAsync(new(NearlyFull: true)));
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task A_NUL_character_in_a_filter_is_no_database_fault(string provider)
+    {
+        var table = new SubscriptionListTable(await AnyDatabase.OpenAsync(provider, _folder));
+        await table.UpsertAsync([new SubscriptionListRow("acme", "example.com", "Idle", 0, 0, null, 1, 1)]);
+        var search = new SubscriptionListSearch(table);
+
+        Assert.Single(await search.PageAsync(new(Text: "ac\0me"), after: "\0", before: null, 10));
+        Assert.Empty(await search.PageAsync(new() { Customer = "a\0", Type = "b\0" }, after: null, before: null, 10));
     }
 
     private static bool IsSelected(SubscriptionListRow row, string name) => name switch

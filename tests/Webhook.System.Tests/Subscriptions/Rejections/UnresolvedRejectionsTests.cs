@@ -1,6 +1,7 @@
 using LinqToDB.Data;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
+using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
@@ -185,13 +186,19 @@ public sealed class UnresolvedRejectionsTests : IDisposable
         Assert.Equal((0, true), ((await SummaryAsync())!.Count, (await SummaryAsync())!.HasMore));
     }
 
-    [Fact]
-    public async Task A_status_says_so_if_the_rejections_cannot_be_read()
+    [Theory]
+    [InlineData(RejectionCounts.Name)]
+    [InlineData("webhook_replays")]
+    public async Task A_status_says_so_if_the_rejections_or_replays_cannot_be_read(string table)
     {
-        await OpenAsync(DatabaseProvider.Sqlite);
-        await ExecuteAsync($"DROP TABLE {RejectionCounts.Name}");
-        var view = new SubscriptionView(Id, 1, "https://example.com/hook", false, false, 1, Phase.Idle, 0, 0, 5, null, null, "127.0.0.1:4053");
-        Assert.True((await new UnresolvedRejections(_database).AddToAsync(view, default)).RejectionsUnchecked);
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync(Id, "https://127.0.0.1/hook");
+        Assert.Equal("healthy", $"{(await node.GetAsync($"/v1/subscriptions/{Id}")).GetProperty("status")}");
+
+        await node.Services.GetRequiredService<Database>().ExecuteAsync($"DROP TABLE {table}", []);
+
+        var view = await node.GetAsync($"/v1/subscriptions/{Id}");
+        Assert.Equal(("unknown", true), ($"{view.GetProperty("status")}", view.GetProperty("rejections_unchecked").GetBoolean()));
     }
 
     [Fact]

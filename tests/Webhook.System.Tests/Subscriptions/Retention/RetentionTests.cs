@@ -309,8 +309,7 @@ public sealed class RetentionTests : IDisposable
         {
             // Read in another process, because closing the file would release this process's locks on it.
             var copy = Directory.CreateDirectory(Path.Combine(_folder.Path, "copy")).FullName;
-            using var copying = Process.Start("cp", [.. Directory.GetFiles(_folder.Path, "*.db*"), copy]);
-            await copying.WaitForExitAsync();
+            await Process.RunAsync("cp", [.. Directory.GetFiles(_folder.Path, "*.db*"), copy]);
             foreach (var file in Directory.GetFiles(copy))
             {
                 text.AppendLine(Encoding.Latin1.GetString(await File.ReadAllBytesAsync(file)));

@@ -1,7 +1,5 @@
-using System.Runtime.CompilerServices;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
-using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 using Webhook.Messages;
@@ -48,17 +46,6 @@ public sealed class FormatCompletenessTests
         Assert.All(Records, record => Assert.True(
             JournalRecords.Table.HasFormatFor(record), $"Add a format for {record.Name} to {nameof(JournalRecords)}."));
     }
-
-    [Fact]
-    public void Every_record_has_a_rule_that_applies_it() => Assert.All(Records, type =>
-    {
-        // A blank record may fail inside its rule, which then exists.
-        var blank = (SubscriptionEvent)RuntimeHelpers.GetUninitializedObject(type);
-        var failure = Record.Exception(() => SubscriptionRules.Apply(SubscriptionState.Initial, blank));
-
-        Assert.False(
-            failure is ArgumentOutOfRangeException { ParamName: "record" }, $"Apply {type.Name} in {nameof(SubscriptionRules)}.");
-    });
 
     [Fact]
     public void A_new_journal_manifest_is_not_released_as_an_unchanged_format()

@@ -4,15 +4,13 @@ using Webhook.Domain.Events;
 namespace Webhook.Tests.Actors;
 
 /// <summary>
-/// The journal's readers skip a record that they don't know. So each must have a case for every record type, or ignore
-/// it here.
+/// The compiler checks only switch expressions. A switch statement or a list of manifests would skip a new record type, so each
+/// must have a case for every type, or ignore it here.
 /// </summary>
 public sealed class RecordReaderTests
 {
-    private const string FailureScan = "Webhook.Cluster/Subscriptions/History/FailureScan.cs";
-
-    /// <summary>A type test, an arm of a switch expression, or a filter by type.</summary>
-    private const string InCase = @"(?m)\b(case|is|is not|or) RECORD\b|^ *RECORD\b[^(=;]*(=>| or | when )|OfType<RECORD>";
+    /// <summary>A case of a switch statement.</summary>
+    private const string InCase = @"\bcase RECORD\b";
 
     /// <summary>An element in a list of manifests.</summary>
     private const string InList = @"[\[,]\s*(JournalRecords\.)?RECORD\s*[,\]]";
@@ -41,19 +39,10 @@ public sealed class RecordReaderTests
 
     private static readonly Reader[] Readers =
     [
-        new(
-            "Webhook.Domain/Notifications/NotificationRules.cs", "should notify the operators, as a suspension does",
-            [.. Changes, Batch, typeof(ParkedEventReplayed), typeof(EventsNumbered), typeof(EventsSummarized)]),
-        new(
-            "Webhook.Domain/Status/OutageHistory.cs", "starts, continues or ends an outage",
-            [.. AllButAttemptsAndAcceptances, typeof(EventAccepted), typeof(TransformationFailed)]),
         new("Webhook.Cluster/Telemetry/WebhookMeter.cs", "should be counted", AllButAttemptsAndAcceptances),
         new(
             "Webhook.Cluster/Telemetry/DeliveryLog.cs", "should be logged",
             [.. AllButAttemptsAndAcceptances, typeof(EventAccepted)]),
-        new(
-            "Webhook.Cluster/Subscriptions/Retention/PayloadRemoval.cs", "contains a payload, a response or other personal data",
-            [.. Creations, .. Changes, .. Housekeeping, typeof(EventsErased)]),
         new(
             "Webhook.Cluster/Actors/Serialization/JournalRecords.cs", "contains personal data, or the times of a statement",
             [.. Creations, .. Changes, .. Housekeeping, typeof(EventsErased)])
@@ -62,23 +51,10 @@ public sealed class RecordReaderTests
             Until = "RecordTable Table",
             Pattern = InList,
         },
-        new(
-            "Webhook.Domain/Storage/RetentionRules.cs", "discards payloads",
-            [
-                .. Changes, .. Failures, .. Replays, .. Housekeeping, Batch, typeof(SubscriptionRecreated), typeof(EventAccepted),
-                typeof(EventsDelivered), typeof(EventsSummarized),
-            ]),
-        new(FailureScan, "has a failed attempt", AllButFailures),
-        new(FailureScan, "has a failed attempt", AllButFailures)
+        new("Webhook.Cluster/Subscriptions/History/FailureScan.cs", "has a failed attempt", AllButFailures)
         {
             From = "Failures =", Until = "public async", Pattern = InList,
         },
-        new(
-            "Webhook.Cluster/Subscriptions/History/Journal/HistoryRecords.cs", "contains a payload",
-            [.. Creations, .. Changes, .. Failures, .. Removals, .. Housekeeping, Batch, typeof(EventsSummarized)]),
-        new(
-            "Webhook.Cluster/Subscriptions/History/HistoryEntry.cs", "queues, parks or removes events, which lists must show",
-            [.. Creations, .. Changes, .. Housekeeping, Batch]),
         new(
             "Webhook.Domain/Verification/EventLedger.cs", "adds or removes events, for which `database verify` must account",
             [.. Changes, .. Failures, Batch, typeof(ParkedEventReplayed), typeof(OperatorsNotified)]),

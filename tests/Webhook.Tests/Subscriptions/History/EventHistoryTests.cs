@@ -20,9 +20,12 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     private static readonly EventFilter Everything = new(EventFilter.Delivered);
 
     private readonly TempFolder _folder = new();
+    private readonly SearchLimiter _limiter = new();
     private Database _database = null!;
     private JournalReader _journal = null!;
     private EventHistory _history = null!;
+
+    private PastEvents Past => JournalReaders.Past(_journal);
 
     public async Task InitializeAsync()
     {
@@ -61,7 +64,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
                 ],
                 At.AddSeconds(19)));
         _journal = new JournalReader(_database);
-        _history = new EventHistory(_journal);
+        _history = new EventHistory(_journal, new ReplayCache(_journal), _limiter);
     }
 
     public Task DisposeAsync() => Task.CompletedTask;
@@ -129,7 +132,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             List<string> listed = [];
             for (long? before = long.MaxValue; before is not null;)
             {
-                var history = isOtherNodeForEachPage ? new EventHistory(_journal) : _history;
+                var history = isOtherNodeForEachPage ? JournalReaders.History(_journal) : _history;
                 var page = await history.DeliveredAsync("b", new GenerationStart(1), filter, before, limit: 1, CancellationToken.None);
                 listed.AddRange(page.Events.Select(e => $"{e.EventId} {Second(e.AcceptedAt)} {Second(e.DeliveredAt)}"));
                 before = page.Next;
@@ -144,7 +147,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Search_that_hits_its_limit_reports_how_far_it_got_and_resumes_there()
     {
-        var history = new EventHistory(_journal, maxScannedRecords: 1);
+        var history = JournalReaders.History(_journal, maxScannedRecords: 1);
         var page = await history.DeliveredAsync(
             "a", new GenerationStart(1), Everything with { Until = At.AddSeconds(2) }, null, limit: 1, CancellationToken.None);
         Assert.Equal((0, At.AddSeconds(19)), (page.Events.Count, page.SearchedBackTo));
@@ -169,17 +172,17 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     [InlineData("event-10", "10")]
     public async Task Each_event_is_found_with_its_own_payload(string eventId, string payload)
     {
-        var found = await _history.DeliveredByIdAsync("a", new Dictionary<string, long> { [eventId] = 1 }, CancellationToken.None).SingleAsync();
+        var found = await Past.DeliveredByIdAsync("a", new Dictionary<string, long> { [eventId] = 1 }, default).SingleAsync();
         Assert.Equal((eventId, payload), (found.EventId, System.Text.Encoding.UTF8.GetString(found.Payload.Span)));
     }
 
     [Fact]
     public async Task Time_range_contains_the_events_delivered_in_it()
     {
-        var all = await _history.ReplayableAsync("a", new(1), new(At, At.AddMinutes(1)), _ => false, default)
+        var all = await Past.ReplayableAsync("a", new(1), new(At, At.AddMinutes(1)), _ => false, default)
             .Select(e => e.Event.EventId).ToListAsync();
         Assert.Equal(["event-1", "event-2", "event-4", "event-6", "event-7", "event-9", "event-10"], all);
-        var first = await _history.ReplayableAsync("a", new(1), new(At, At.AddSeconds(2)), _ => false, default)
+        var first = await Past.ReplayableAsync("a", new(1), new(At, At.AddSeconds(2)), _ => false, default)
             .Select(e => e.Event.EventId).ToListAsync();
         Assert.Equal(["event-1"], first);
     }
@@ -206,7 +209,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             [0, 0, 0, 0, 0, 0, 0, 11, 14],
             Enumerable.Range(1, 9)
                 .Select(e => Enumerable.Range(1, 20).Count(record => dropped.Contains($"event-{e}", null, record))));
-        Assert.Empty(await _history.DeliveredByIdAsync("a", new Dictionary<string, long> { ["event-8"] = 1 }, CancellationToken.None).ToListAsync());
+        Assert.Empty(await Past.DeliveredByIdAsync("a", new Dictionary<string, long> { ["event-8"] = 1 }, CancellationToken.None).ToListAsync());
         Assert.True((await ReadTrailAsync("event-8", 1)).Payload.IsEmpty);
     }
 
@@ -220,7 +223,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             Accepted("event-2", second: 1) with { Number = 2, IsFiltered = true },
             new EventsErased([], At.AddSeconds(2)) { Events = [new("event-1", At)] });
 
-        var replayable = await _history.ReplayableAsync("b", new(1), new(At, At.AddMinutes(1)), _ => false, default)
+        var replayable = await Past.ReplayableAsync("b", new(1), new(At, At.AddMinutes(1)), _ => false, default)
             .ToListAsync();
 
         Assert.Equal("event-2", Assert.Single(replayable).Event.EventId);
@@ -244,7 +247,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
 
         var newest = await _history.DeliveredAsync("b", new(1), filter, null, limit: 1, default);
         var rest = await _history.DeliveredAsync("b", new(1), filter, newest.Next, limit: 10, default);
-        var replayable = await _history.ReplayableAsync("b", new(1), range, _ => false, default).ToListAsync();
+        var replayable = await Past.ReplayableAsync("b", new(1), range, _ => false, default).ToListAsync();
 
         Assert.Equal(["event-3", "event-1"], newest.Events.Concat(rest.Events).Select(e => e.EventId));
         Assert.Null(rest.Next);
@@ -263,7 +266,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             SELECT 'subscription-b', number, @created, x'00', 'ed1', 1, '', 0 FROM later
             """,
             new DataParameter("created", At.UtcTicks));
-        _history.SearchTimeout = TimeSpan.Zero;
+        _limiter.Timeout = TimeSpan.Zero;
         var filter = new EventFilter(EventFilter.Filtered);
 
         var first = await _history.DeliveredAsync("b", new(1), filter, null, limit: 10, default);
@@ -276,7 +279,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
 
     private async Task<EventTrail> ReadTrailAsync(string eventId, long payloadRecord)
     {
-        var lookup = await _history.LookupAsync("a", new GenerationStart(1), CancellationToken.None);
+        var lookup = await JournalReaders.LookupAsync(_journal, "a", new GenerationStart(1));
         return (await lookup.ReadTrailAsync(new EventLocation(eventId, 0, payloadRecord, payloadRecord), isHeld: false, CancellationToken.None))!;
     }
 

@@ -30,7 +30,7 @@ public sealed class ReplayOutcomeTests(SharedNode shared) : IClassFixture<Shared
         var detail = problem.GetProperty("detail").GetString()!;
         Assert.Matches("3 events.*paused", detail);
         await _node.SendAsync(id, "new");
-        await AwaitAuditAsync(_node, id, "replay stopped", "^events: 3; .*paused");
+        await AwaitAuditAsync(_node, id, "replay stopped", "^events: 3; 2000-01-01 00:00 UTC to .* UTC; .*paused");
         await _node.OkAsync(HttpMethod.Post, $"{path}/resume");
         var rest = Regex.Match(detail, @"from (\S+Z) until (\S+Z)").Groups;
         var request = JsonSerializer.Serialize(new { since = rest[1].Value, until = rest[2].Value });
@@ -51,8 +51,8 @@ public sealed class ReplayOutcomeTests(SharedNode shared) : IClassFixture<Shared
         var reply = await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/long/replay", AllTime);
 
         Assert.True(reply.GetProperty("has_more").GetBoolean());
-        await AwaitAuditAsync(node, "long", "replay", "^continues in the background$");
-        await AwaitAuditAsync(node, "long", "replay finished", "^events: 6$");
+        await AwaitAuditAsync(node, "long", "replay", "^continues in the background; 2000-01-01 00:00 UTC to .* UTC$");
+        await AwaitAuditAsync(node, "long", "replay finished", "^events: 6; 2000-01-01 00:00 UTC to .* UTC$");
         await endpoint.CountAsync(2 * Events.Length);
         Assert.Equal([.. Events, .. Events], endpoint.All.Select(post => post.WebhookId));
     }

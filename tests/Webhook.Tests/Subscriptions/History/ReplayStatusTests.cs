@@ -60,6 +60,28 @@ public sealed class ReplayStatusTests(SharedNode shared) : IClassFixture<SharedN
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Delete, replay)).Status);
     }
 
+    [Theory]
+    [InlineData("POST", "/continue")]
+    [InlineData("DELETE", "")]
+    public async Task A_stopped_replay_is_a_problem_until_it_is_continued_or_dismissed(string method, string action)
+    {
+        var replay = await StopAfterThreeAsync();
+        await ResumeAsync();
+
+        Assert.Equal("replay_stopped", await ReadStatusAsync());
+        await Eventually.TrueAsync(async () => await ReadListedStatusAsync() == "replay_stopped", "the list has the problem");
+
+        await _node.OkAsync(new HttpMethod(method), replay + action);
+
+        Assert.Equal("healthy", await ReadStatusAsync());
+        Assert.Null(await ReadListedStatusAsync());
+
+        async Task<string?> ReadListedStatusAsync() =>
+            (await _node.GetAsync("/v1/subscriptions?problem=replay_stopped")).GetProperty("subscriptions").EnumerateArray()
+                .Where(row => row.GetProperty("id").ValueEquals(_id)).Select(row => $"{row.GetProperty("status")}")
+                .SingleOrDefault();
+    }
+
     [Fact]
     public async Task A_new_replay_that_covers_the_rest_replaces_a_stopped_replay()
     {
@@ -82,6 +104,7 @@ public sealed class ReplayStatusTests(SharedNode shared) : IClassFixture<SharedN
 
         Assert.Single(await Table.ListAsync(_id, default));
         Assert.Empty(await ListAsync());
+        Assert.Equal("healthy", await ReadStatusAsync());
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Post, $"{replay}/continue")).Status);
     }
 
@@ -225,6 +248,8 @@ public sealed class ReplayStatusTests(SharedNode shared) : IClassFixture<SharedN
         await _node.OkAsync(HttpMethod.Post, $"{Path}/resume");
         await _node.AwaitAsync(_id, view => view.GetProperty("undelivered").GetInt32() == 0, "the queue is empty");
     }
+
+    private async Task<string> ReadStatusAsync() => $"{(await _node.GetAsync(Path)).GetProperty("status")}";
 
     private async Task<JsonElement> ReadAsync() => (await _node.GetAsync($"{Path}/replays")).GetProperty("replays");
 

@@ -13,16 +13,15 @@ public sealed class SearchTurnTests
     [Fact]
     public async Task One_subscriptions_searches_leave_a_slot_for_others_and_a_cancelled_search_never_starts()
     {
-        using var folder = new TempFolder();
-        var history = new EventHistory(new JournalReader(folder.OpenDatabase()));
+        var limiter = new SearchLimiter();
         var slow = new TaskCompletionSource<string>();
         using var superseded = new CancellationTokenSource();
-        var running = history.SearchAsync("busy", () => slow.Task, default);
-        var cancelled = history.SearchAsync<string>("busy", () => throw new InvalidOperationException(), superseded.Token);
-        var next = history.SearchAsync("busy", () => slow.Task, default);
+        var running = limiter.RunAsync("busy", () => slow.Task, default);
+        var cancelled = limiter.RunAsync<string>("busy", () => throw new InvalidOperationException(), superseded.Token);
+        var next = limiter.RunAsync("busy", () => slow.Task, default);
         try
         {
-            Assert.Equal("found", await history.SearchAsync("quiet", () => Task.FromResult("found"), default).WaitAsync(Timeout));
+            Assert.Equal("found", await limiter.RunAsync("quiet", () => Task.FromResult("found"), default).WaitAsync(Timeout));
             await superseded.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled.WaitAsync(Timeout));
         }
@@ -42,12 +41,12 @@ public sealed class SearchTurnTests
         using var journal = new SimulatedJournal(database, "busy");
         journal.Deliver(journal.Accept(1));
         await journal.FlushAsync();
-        var history = new EventHistory(new JournalReader(database)) { SearchTimeout = Timeout };
-        var lookup = await history.LookupAsync("busy", new(1), default);
+        var limiter = new SearchLimiter();
+        var lookup = await EventLookup.CreateAsync(new JournalReader(database), "busy", new(1), Timeout, default);
 
         // The search keeps the subscription's turn until the lookup has finished.
-        var found = await history.SearchAsync(
-            "busy", () => history.FindAsync(lookup, ["#1"], default).WaitAsync(Timeout), default);
+        var found = await limiter.RunAsync(
+            "busy", () => limiter.FindAsync(lookup, ["#1"], default).WaitAsync(Timeout), default);
 
         Assert.Equal("e1", found["#1"].EventId);
     }
@@ -57,11 +56,11 @@ public sealed class SearchTurnTests
     {
         using var folder = new TempFolder();
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, folder);
-        var history = new EventHistory(new JournalReader(database)) { MaxLookupWait = TimeSpan.FromMilliseconds(1) };
-        var lookup = await history.LookupAsync("busy", new(1), default);
+        var limiter = new SearchLimiter { MaxLookupWait = TimeSpan.FromMilliseconds(1) };
+        var lookup = await JournalReaders.LookupAsync(new JournalReader(database), "busy", new(1));
 
-        var found = await history.SearchAsync(
-            "busy", () => history.FindAsync(lookup, ["e1"], default).WaitAsync(Timeout), default);
+        var found = await limiter.RunAsync(
+            "busy", () => limiter.FindAsync(lookup, ["e1"], default).WaitAsync(Timeout), default);
 
         Assert.Empty(found);
         Assert.True(lookup.StoppedEarly);

@@ -95,8 +95,11 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
             events.Where(e => e.GetProperty("state").GetString() != "rejected"),
             e => Assert.Equal(e.GetProperty("learner").ValueKind == JsonValueKind.Null, e.GetProperty("probable").GetBoolean()));
         Assert.Contains("unknown subscription", found.GetProperty("other_causes").ToString(), StringComparison.Ordinal);
-        Assert.Contains("was dropped", (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/acme/events/bad-2")).Body.ToString(), StringComparison.Ordinal);
-        Assert.Equal(["acme expired delivered"], Lines(await FindAsync(new { id = "ann", until = start })));
+        var discarded = await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/acme/events/bad-2");
+        Assert.Contains("was discarded", discarded.Body.ToString(), StringComparison.Ordinal);
+        var expired = await FindAsync(new { id = "ann", until = start });
+        Assert.Equal(["acme expired delivered"], Lines(expired));
+        Assert.Equal("/subscriptions/acme?tab=statements", $"{expired.GetProperty("events")[0].GetProperty("path")}");
         Assert.Equal(expected.Except(["acme expired delivered"]), Lines(await FindAsync(new { id = "ann", since = start })));
         var newest = await FindAsync(new { id = "ann", limit = 1 });
         Assert.Equal(("acme invalid rejected", 5), (Lines(newest).Single(), newest.GetProperty("omitted").GetInt32()));

@@ -42,6 +42,22 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         Assert.Empty(await _search.PageAsync(new SubscriptionListFilter(), after: "id-8", null, 3));
     }
 
+    [Theory]
+    [InlineData("hooks.example.com:8443")]
+    [InlineData("HOOKS.example.com:8443/results")]
+    [InlineData("hooks.example.com/results")]
+    [InlineData("acme-\u200Bprod\u200B")]
+    [InlineData("\uFEFFacme-prod")]
+    [InlineData("shift 10:30")]
+    public async Task A_search_finds_a_subscription_as_people_paste_it(string text)
+    {
+        var facts = new ListedFacts(IsEndpointWorking: true, 0, 0, default, default);
+        await _table.UpsertAsync(
+            [Row("other"), Row("acme-prod") with { Host = "hooks.example.com", Name = "Shift 10:30", Facts = facts }]);
+
+        Assert.Equal(["acme-prod"], (await _search.PageAsync(new(Text: text), after: null, before: null, 10)).Select(r => r.Id));
+    }
+
     [Fact]
     public async Task Longest_outages_come_first_and_exclude_inactive_subscriptions()
     {

@@ -22,6 +22,7 @@ public enum Remedy
     ChangeTrustedCa,
     ViewQueue,
     ViewRejections,
+    ViewReplay,
 }
 
 /// <summary>An entry on the status card: one of the subscription's problems with its advice, or its state otherwise.</summary>
@@ -39,7 +40,8 @@ public sealed record DeliveryStatus(
     private const string PlatformIsBusy = "The platform is busy, and will deliver this queue when its turn comes.";
 
     private static readonly DeliveryStatus Unchecked = new(
-        "info", "The status is incomplete", "Could not check for rejected events. Retrying …", null, Remedy.None);
+        "info", "The status is incomplete", "Could not check for rejected events and stopped replays. Retrying …", null,
+        Remedy.None);
 
     /// <summary>The problem that this entry describes, if any.</summary>
     public ProblemKind? Kind { get; init; }
@@ -59,6 +61,7 @@ public sealed record DeliveryStatus(
         var next = EventReasons.Next(EventFilter.Undelivered, view, policy);
         if (view.Phase == Phase.Cancelled)
         {
+            next = DescribeKept(view, now) ?? next;
             return [new("quiet", "This subscription is cancelled", "New events are rejected.", next, Remedy.None)];
         }
 
@@ -91,6 +94,17 @@ public sealed record DeliveryStatus(
 
         return entries.Count > 0 ? entries : [Healthy(view)];
     }
+
+    /// <summary>Says when a cancelled subscription's events expire; null if that is unknown.</summary>
+    internal static string? DescribeKept(SubscriptionView view, DateTimeOffset now) => view.KeptUntil switch
+    {
+        null => null,
+        { } until when until <= now =>
+            $"Any queued and parked events expired on {TimeText.Utc(until)}. A reactivation does not deliver them.",
+        { } until =>
+            $"Queued and parked events are kept until {TimeText.Utc(until)}. They expire unless the subscription is reactivated "
+                + "by then.",
+    };
 
     /// <summary>Says whose pause it is. Without a customer, a pause can only be an operator's.</summary>
     private static DeliveryStatus NamePause(DeliveryStatus entry, SubscriptionView view, bool isStaff)
@@ -192,6 +206,12 @@ public sealed record DeliveryStatus(
                 Next = EventReasons.Next(EventFilter.Parked, view, policy),
                 Remedy = RemedyForParked(view),
             },
+            ProblemKind.ReplayStopped => entry with
+            {
+                Explanation = $"Delivered events expire after {TimeText.Format(policy.Retention)}, so continue the replay soon.",
+                Next = "This warning ends when the replay is continued or dismissed.",
+                Remedy = Remedy.ViewReplay,
+            },
             ProblemKind.Deferred => Diagnose(entry, view, view.DeferredReason) with
             {
                 Next = EventReasons.Next(EventFilter.Deferred, view, policy),
@@ -233,15 +253,12 @@ public sealed record DeliveryStatus(
             return Remedy.Replay;
         }
 
-        if (!Mentions(ErrorPhrase.NoLongerSelected))
+        if (attempt.ErrorKind != ErrorKind.UnselectedType)
         {
             return Remedy.ChangeTransformation;
         }
 
-        var isSelectedAgain = selection.Types.Any(type => Mentions($" {type} {ErrorPhrase.NoLongerSelected}"));
-        return isSelectedAgain ? Remedy.Replay : Remedy.ChangeEventTypes;
-
-        bool Mentions(string words) => attempt.Error?.Contains(words, StringComparison.Ordinal) == true;
+        return selection.Types.Contains(attempt.Type ?? EventType.Lesson) ? Remedy.Replay : Remedy.ChangeEventTypes;
     }
 
     private static DeliveryStatus DescribeFailing(DeliveryStatus entry, SubscriptionView view, string? next) => view switch
@@ -274,7 +291,10 @@ public sealed record DeliveryStatus(
                     + $"{(rejected.Untracked == 1 ? "is" : "are")} resent, so the rejections stay {byOperator}",
             { Reason: RejectReason.Conflict } =>
                 $"{resend} A regraded result or a different event needs a new id, so conflicts stay {byOperator}",
-            _ => $"{resend} This warning ends once they are accepted.",
+            // The summary has only the latest reason.
+            { Count: > 1 } =>
+                $"{resend} This warning ends once they are accepted, but any conflicts among them stay {byOperator}",
+            _ => $"{resend} This warning ends once the event is accepted.",
         };
     }
 
@@ -377,7 +397,7 @@ public sealed record DeliveryStatus(
         };
     }
 
-    /// <summary>Goes by the error's words, because these errors share their kinds with other errors.</summary>
+    /// <summary>Goes by the error's words, because stored attempts share their kinds with other errors.</summary>
     private static (string Advice, Remedy Remedy)? CertificateAdvice(SubscriptionView view, AttemptRecord attempt, string error)
     {
         var mentionsCertificate = Mentions(ErrorPhrase.ClientCertificate);

@@ -6,6 +6,19 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <summary>Reads past events, payloads and attempts from the journal's records.</summary>
 internal static class HistoryRecords
 {
+    /// <summary>Records that contain a filtered event.</summary>
+    public static readonly string[] WithFiltered =
+        [JournalRecords.EventFiltered, JournalRecords.EventsAcceptedWithFiltered];
+
+    /// <summary>Records that can contain a delivery or a filtered event.</summary>
+    public static readonly string[] WithOutcomes =
+    [
+        JournalRecords.EventsDelivered,
+        JournalRecords.EventAcceptedAfterDeliveries,
+        JournalRecords.EventsAccepted,
+        .. WithFiltered,
+    ];
+
     /// <summary>Returns the event with its payload, or null if <paramref name="parts"/> do not contain that payload.</summary>
     public static EventAccepted? FindPayload(IReadOnlyList<SubscriptionEvent> parts, string eventId) =>
         parts.SelectMany(PayloadsIn).FirstOrDefault(e => e.EventId == eventId);
@@ -30,7 +43,10 @@ internal static class HistoryRecords
             [
                 new EventAccepted(replayed.EventId, replayed.AcceptedAt ?? default, replayed.Payload),
             ],
-            _ => [],
+            SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled or SubscriptionPaused
+                or SubscriptionResumed or CustomerPauseBegan or CustomerPauseEnded or EventsAccepted or EventRefused
+                or TransformationFailed or AttemptFailed or EventDropped or EventsErased or EventsNumbered or EventsSummarized
+                or OperatorsNotified => [],
         };
 
     /// <summary>

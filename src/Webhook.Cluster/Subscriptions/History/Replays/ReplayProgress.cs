@@ -17,6 +17,12 @@ public sealed class ReplayProgress
 
     public int AlreadyQueued { get; set; }
 
+    /// <summary>The whole time range; null for a replay by id, and until the replay has begun.</summary>
+    public ReplayRange? Range { get; set; }
+
+    /// <summary>Whether the replay was started on a page, which has a button to continue it.</summary>
+    public bool IsOnPage { get; init; }
+
     /// <summary>The part of a time range that may have events which are not queued yet; null for a replay by id.</summary>
     public ReplayRange? Rest { get; set; }
 
@@ -111,9 +117,14 @@ public sealed class ReplayProgress
     /// <summary>Says why the replay stopped, and how to continue it.</summary>
     public string DescribeStop(CommandRejected reason)
     {
-        if (Rest is not { } rest || Queued + AlreadyQueued == 0 || IsTakenOver || reason == ReplayRules.Ended)
+        if (Rest is not { } rest || Queued + AlreadyQueued == 0 || IsTakenOver || reason.Is(ReplayRules.Ended))
         {
             return reason.Detail;
+        }
+
+        if (IsOnPage)
+        {
+            return $"{reason.Detail} To queue the rest, choose Continue replay above the events.";
         }
 
         // The format cuts off ticks, which must not shorten the range.

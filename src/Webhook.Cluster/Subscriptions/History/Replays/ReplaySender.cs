@@ -14,7 +14,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// shard moves, database outages and a large backlog, since it can continue in the background.
 /// </remarks>
 internal sealed class ReplaySender(
-    SubscriptionClient client, EventHistory history, NodeShutdown shutdown, string id, long? readAt, ReplayProgress progress)
+    SubscriptionClient client, PastEvents history, NodeShutdown shutdown, string id, long? readAt, ReplayProgress progress)
 {
     public static readonly CommandRejected ShuttingDown = new(CommandError.Unavailable, null, "The node is shutting down.");
 
@@ -139,7 +139,7 @@ internal sealed class ReplaySender(
     private void NoteRejection(ReplayableEvent left, CommandRejected rejection)
     {
         _firstLeft = Earlier(_firstLeft, left.Position.At);
-        if (rejection == ReplayRules.IdInUse)
+        if (rejection.Is(ReplayRules.IdInUse))
         {
             _skipped.Add(left.Event.Number);
         }
@@ -189,13 +189,13 @@ internal sealed class ReplaySender(
                 return ReplayTracker.TakenOver;
             }
 
-            if (rejection == ReplayRules.NoRoomYet)
+            if (rejection.Is(ReplayRules.NoRoomYet))
             {
                 // The first attempt may only have lacked its predecessor.
                 await Task.Delay(hasWaitedForRoom ? PollInterval : TimeSpan.Zero, CancellationToken.None);
                 hasWaitedForRoom = true;
             }
-            else if (rejection == ReplayRules.Outdated && await CatchUpWithRemovalsAsync(command))
+            else if (rejection.Is(ReplayRules.Outdated) && await CatchUpWithRemovalsAsync(command))
             {
                 if (IsRemoved(command.EventId, command.AcceptedAt))
                 {
@@ -204,7 +204,7 @@ internal sealed class ReplaySender(
 
                 command = command with { ReadAt = _removals.CheckedAt };
             }
-            else if (rejection == ReplayRules.IdInUse
+            else if (rejection.Is(ReplayRules.IdInUse)
                 && (IsRange || _idWait.Elapsed < MaxIdWait)
                 && await IsIdBeingFreedAsync(command))
             {

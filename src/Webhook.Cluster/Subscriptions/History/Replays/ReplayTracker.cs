@@ -21,7 +21,7 @@ public sealed class ReplayTracker(ReplayTable table, SubscriptionClient client, 
 
     private static readonly CommandRejected NotFound = new(
         CommandError.NotFound, "replay",
-        "No replay has this id. It may have been dismissed or replaced, or ended by a cancellation.");
+        "The replay was not found. It may have been dismissed or replaced, or ended by a cancellation.");
 
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
 
@@ -29,7 +29,7 @@ public sealed class ReplayTracker(ReplayTable table, SubscriptionClient client, 
     private static readonly TimeSpan IdleSaveInterval = TimeSpan.FromSeconds(15);
 
     /// <summary>A live member's replay can stay marked as running if an outage or a failover has lost its last write.</summary>
-    private static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
+    internal static readonly TimeSpan MaxSilence = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan FinishedListedFor = TimeSpan.FromDays(1);
 
@@ -89,6 +89,8 @@ public sealed class ReplayTracker(ReplayTable table, SubscriptionClient client, 
 
     internal void Release(string id) => _running.TryRemove(id, out _);
 
+    internal List<string> ListRunningIds() => [.. _running.Values.Select(progress => progress.ReplayId).OfType<string>()];
+
     internal StoredReplay Create(string id, int generation, ReplayRange range) => new()
     {
         Subscription = id,
@@ -121,6 +123,7 @@ public sealed class ReplayTracker(ReplayTable table, SubscriptionClient client, 
             UpdatedAt = clock.GetUtcNow().UtcTicks,
         };
         progress.ReplayId = begun.Id;
+        progress.Range = begun.GetRange();
         if (!await table.TrySaveAsync(begun))
         {
             return TakenOver;

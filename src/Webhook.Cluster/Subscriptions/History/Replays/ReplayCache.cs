@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// Tracks which delivered events were replayed, so that lists can omit their earlier deliveries. Results are cached briefly, so
 /// that paging through a long list scans each record once instead of once per page.
 /// </summary>
-internal sealed class ReplayIndex(JournalReader journal)
+public sealed class ReplayCache(JournalReader journal)
 {
     private const int MaxSubscriptions = 8;
 
@@ -27,7 +27,7 @@ internal sealed class ReplayIndex(JournalReader journal)
     private readonly List<CachedRange> _cache = [];
 
     /// <summary>Returns the replays in at least all records starting at <paramref name="from"/>.</summary>
-    public async Task<ReplayRecords> SinceAsync(
+    internal async Task<ReplayRecords> SinceAsync(
         string subscriptionId, long from, GenerationStart generation, CancellationToken cancellation)
     {
         var (_, latest) = await journal.GetBoundsAsync(subscriptionId, from, cancellation);
@@ -60,6 +60,7 @@ internal sealed class ReplayIndex(JournalReader journal)
         return range.Replayed;
     }
 
+    /// <summary>A cached replay whose record the database has lost would hide the event's earlier delivery.</summary>
     public void Clear()
     {
         lock (_lock)

@@ -28,7 +28,8 @@ internal static partial class OutboxLog
         LogLevel.Warning,
         "Resent {Type} events for {Subscription} are being rejected, because the subscription no longer selects that type. They "
             + "stay in lesson_outbox for 30 days. To deliver them, select the type again, then run "
-            + "'webhook outbox retry --subscription ID', or call RetryAsync with the subscription's id")]
+            + "'webhook outbox retry --subscription ID', or call RetryAsync with the subscription's id. Events that were never "
+            + "accepted need 'webhook outbox resend --since TIME --subscription ID' instead")]
     public static partial void TypeUnselected(ILogger logger, string type, string subscription);
 
     [LoggerMessage(

@@ -100,6 +100,15 @@ public sealed class JournalHealthCheck(Database database)
         }
         catch (Exception e)
         {
+            if (DatabaseFault.IsSchemaError(e))
+            {
+                // Not cached, because a starting node may be about to create the table.
+                lock (_lock)
+                {
+                    _latest = null;
+                }
+            }
+
             return $"The database read/write check failed: {database.Describe(e)}.";
         }
     }

@@ -17,7 +17,7 @@ internal static partial class DoubledBackslashes
     private static string? Check(JsonElement value, string path, bool isName) => value.ValueKind switch
     {
         JsonValueKind.Object => value.EnumerateObject()
-            .Select(field => Check(field.Value, $"{path}.{ValueTexts.Printable(field.Name)}", IsName(field.Name)))
+            .Select(field => Check(field.Value, $"{path}.{ValueTexts.Printable(field.Name)}", NameField().IsMatch(field.Name)))
             .FirstOrDefault(error => error is not null),
         JsonValueKind.Array => value.EnumerateArray()
             .Select(item => Check(item, path, isName))
@@ -28,9 +28,9 @@ internal static partial class DoubledBackslashes
         _ => null,
     };
 
-    /// <summary>Also matches fields such as <c>course_title</c>.</summary>
-    private static bool IsName(string field) =>
-        field.EndsWith("name", StringComparison.OrdinalIgnoreCase) || field.EndsWith("title", StringComparison.OrdinalIgnoreCase);
+    /// <summary>Also matches fields such as <c>course_title</c>, but no login, which can be <c>CORP\u123456</c>.</summary>
+    [GeneratedRegex("((?<!(user|login|logon|account)[ _-]?)name|title)$", RegexOptions.IgnoreCase)]
+    private static partial Regex NameField();
 
     [GeneratedRegex(@"\\u[0-9A-Fa-f]{4}")]
     private static partial Regex UnicodeEscape();

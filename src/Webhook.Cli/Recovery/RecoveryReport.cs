@@ -126,10 +126,11 @@ internal sealed class RecoveryReport(RecoveryInput input)
             $"After the start{condition}, if an outbox is incomplete or missing, resend from ten minutes before the backup:",
             ["webhook outbox resend --database URL --since TIME"]);
         PrintList(
-            $"After the start{condition}, if events of a type that a customer still wants are rejected, select it and retry:",
+            $"After the start{condition}, if events of a type that a customer still wants are rejected, select it and resend:",
             [
                 "webhook subscription set ID --event-types TYPES",
                 "webhook outbox retry --database URL --subscription ID",
+                "webhook outbox resend --database URL --subscription ID --since TIME",
             ]);
     }
 

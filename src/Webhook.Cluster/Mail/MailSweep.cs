@@ -127,7 +127,7 @@ internal sealed partial class MailSweep(
                     _fault = e.Message;
                     return;
                 }
-                catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+                catch (Exception e) when (!cancellationToken.IsCancellationRequested && !IsDatabaseUnavailable(e))
                 {
                     LogEmailFailed(found.Subscription.Id, DatabaseFault.Describe(e));
                     meter.CountEmail(EmailOutcome.Failed);

@@ -69,7 +69,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
             }
         }
 
-        facts.Add(("Subscription", view.Name ?? view.Id));
+        facts.Add(("Subscription", (isConfirmed ? view.Name : null) ?? view.Id));
         var mail = Compose(
             to,
             content with
@@ -110,7 +110,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 ],
                 "Verify email address")
             {
-                Facts = [("Subscription", view.Name ?? view.Id), ("Endpoint", HostName.ToUnicode(new Uri(view.CallbackUrl)))],
+                Facts = [("Subscription", view.Id), ("Endpoint", HostName.ToUnicode(new Uri(view.CallbackUrl)))],
                 Link = link.Link,
                 Notes = [.. OptOutNotes(link), .. SupportNotes],
             },

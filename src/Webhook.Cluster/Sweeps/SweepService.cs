@@ -36,9 +36,10 @@ public abstract class SweepService(TimeSpan interval, TimeProvider clock) : Back
         {
             LogFailure($"subscription {id}: {DatabaseFault.Describe(e)}");
         }
-
-        static bool IsDatabaseUnavailable(Exception e) => Database.IsFault(e) && !Database.IsCausedByRow(e);
     }
+
+    /// <summary>Such an error ends the round, because it would recur for every subscription.</summary>
+    protected static bool IsDatabaseUnavailable(Exception e) => Database.IsFault(e) && !Database.IsCausedByRow(e);
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -40,7 +40,13 @@ public sealed record RenderedEvent(
     /// Returns a copy for an outbox to resend, if the cluster has accepted the event before. If its type is no longer selected,
     /// <see cref="LessonEventSender"/> reports that to the cluster, which lists the event as rejected.
     /// </summary>
-    public RenderedEvent AsOnceAccepted() => this with { WasAccepted = true };
+    public RenderedEvent AsOnceAccepted() => this with
+    {
+        WasAccepted = true,
+        // old data: 0.22
+        // That version accepted NaN in data as null, and an outbox keeps the original bytes.
+        Payload = PayloadText.WithoutNaN(Payload),
+    };
 
     /// <summary>Compares the ids and the payload bytes.</summary>
     public bool Equals(RenderedEvent? other) =>

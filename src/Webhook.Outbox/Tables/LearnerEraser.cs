@@ -77,7 +77,7 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
         async Task<List<LearnerRow>> FindAsync(string table, string condition)
         {
             var found = new List<LearnerRow>();
-            await ReadAsync(table, condition, [], Check, cancellation).ConfigureAwait(false);
+            await ReadAsync(table, _ => condition, [], Check, cancellation).ConfigureAwait(false);
             return found;
 
             void Check(StoredRow row)
@@ -145,10 +145,11 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
         foreach (var subscriptions in ids.Select(id => id.Subscription).Distinct().Chunk(SubscriptionsPerScan))
         {
             List<(string Name, object? Value)> names = [.. subscriptions.Select((id, index) => ($"s{index}", (object?)id))];
-            var condition = $"subscription_id IN ({string.Join(", ", names.Select(name => $"@{name.Name}"))})";
+            var list = string.Join(", ", names.Select(name => $"@{name.Name}"));
             foreach (var table in tables)
             {
-                await ReadAsync(table, condition, names, Check, cancellation).ConfigureAwait(false);
+                await ReadAsync(table, sql => $"{sql.SubscriptionId} IN ({list})", names, Check, cancellation)
+                    .ConfigureAwait(false);
             }
         }
 
@@ -168,12 +169,12 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
 
     /// <summary>Passes each row to <paramref name="check"/> as it arrives, because a batch of payloads can be huge.</summary>
     private async Task ReadAsync(
-        string table, string condition, List<(string Name, object? Value)> parameters, Action<StoredRow> check,
+        string table, Func<SqlDialect, string> condition, List<(string Name, object? Value)> parameters, Action<StoredRow> check,
         CancellationToken cancellation)
     {
         var after = long.MinValue;
         while (await database.ReadAsync(
-                _ => $"SELECT id, subscription_id, event_id, payload FROM {table} WHERE id > @after AND {condition} "
+                sql => $"SELECT id, subscription_id, event_id, payload FROM {table} WHERE id > @after AND {condition(sql)} "
                     + $"ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
                 [("after", after), .. parameters],
                 reader =>

@@ -338,11 +338,15 @@ internal sealed record SentEvent(StoredEvent Stored, Receipt Receipt)
     /// <summary>Whether the row stays in <c>lesson_outbox</c>, marked as rejected.</summary>
     public bool StaysRejected => Receipt switch
     {
-        Rejected { Reason: RejectReason.NoSubscription, Field: var name } => name == "type" && Stored.Kept == KeptRow.Accepted,
+        Rejected { Reason: RejectReason.NoSubscription } => IsUnselected(Receipt) && Stored.Kept == KeptRow.Accepted,
         // A rejected copy is deleted: its kept row remains, and 30 more days would extend the event's life.
         Rejected => !Stored.IsResent,
         _ => false,
     };
+
+    /// <summary>Whether the subscription exists, but has not selected the event's type.</summary>
+    public static bool IsUnselected(Receipt receipt) =>
+        receipt is Rejected { Reason: RejectReason.NoSubscription, Field: "type" };
 }
 
 /// <param name="Count">The number of unsent events.</param>

@@ -243,8 +243,10 @@ public sealed class TypeExpressionsPageTests(CatalogNode platform, Chromium chro
         await Expect(Radio(Course, "Events that meet a condition")).ToBeFocusedAsync();
         await Expect(Editor(Course)).ToContainTextAsync("leaves out every recent event");
         await Expect(Editor("badge7.earned")).ToContainTextAsync("could not be tried");
+        await Expect(_window.Page.Locator(".copy-expression option")).ToHaveCountAsync(0);
+        await Editor(Course).GetByText("Copy another type's filter").ClickAsync();
         await Field(Course, "Type to copy the filter from").SelectOptionAsync("badge7.earned");
-        await Editor(Course).GetByRole(AriaRole.Button).ClickAsync();
+        await Editor(Course).GetByText("Copy this type's filter").ClickAsync();
         await Expect(Field(Course, "Condition")).ToHaveValueAsync("data.level > `7`");
         await _window.ShootAsync("own-many", isWhole: false);
         await Field(Course, "Condition").FillAsync(Sales);

@@ -29,6 +29,14 @@ public sealed class EncodedFragmentsTests(SharedNode shared) : IClassFixture<Sha
     }
 
     [Fact]
+    public async Task An_encoded_NUL_in_the_page_to_return_to_is_no_server_error()
+    {
+        using var visitor = new ScriptlessBrowser(shared.Node);
+        using var response = await visitor.GetAsync("/link?from=/a%2500");
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+    }
+
+    [Fact]
     public async Task The_token_is_not_logged_even_if_every_request_is()
     {
         using var logs = new FakeLoggerProvider();

@@ -163,6 +163,7 @@ public sealed class EventImportTests(EventImportTests.DefaultNode shared)
     [InlineData("null", """{"é":1,"score":NaN}""", "^data: .*NaN")]
     [InlineData("""{"id":"1","name":"J\u00f6rg CORP\\user1"}""", """{"json":"\\u00f6"}""", null)]
     [InlineData("""{"id":"1","name":"Zoë","email":NaN}""", "{}", null)]
+    [InlineData("""{"id":"1","name":"","custom_fields":{"User name":"CORP\\u123456"}}""", "{}", null)]
     public void A_line_is_refused_if_its_export_has_garbled_a_value(string user, string data, string? error)
     {
         var payload = $$"""{"type":"a","timestamp":"2020-03-01T10:00:00Z","user":{{user}},"data":{{data}}}""";

@@ -457,6 +457,7 @@ public sealed class DeliveryStatusTests
 
     [Theory]
     [InlineData(5, Remedy.SendTest, "course.completed")]
+    [InlineData(5, Remedy.SendTest, "If both fail, check the URL")]
     [InlineData(0, Remedy.ChangeUrl, "URL")]
     public void A_URL_that_has_worked_is_not_blamed_if_only_one_type_fails(int delivered, Remedy remedy, string word)
     {

@@ -95,6 +95,13 @@ public sealed class MailWriterTests
         Assert.DoesNotContain(View.Id, mail.TextBody, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void An_unverified_contact_does_not_get_the_name_that_a_customer_has_typed()
+    {
+        using var mail = Write(CustomerNotice.Outage, View with { Name = "Payroll" }, Refusal, isVerified: false);
+        Assert.DoesNotContain("Payroll", mail.TextBody, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -55,7 +55,7 @@ internal static class ExportEndpoint
         && page.Subscriptions.Any(row => row.Expressions is not null || (row.Customer ?? row.Name) is not null)
             ? Problem.Create(
                 StatusCodes.Status409Conflict, null,
-                "This version of the CLI would leave out expressions, customers and names. Export with version 0.23.0 or later.")
+                "This CLI would leave expressions, customers and names out of a CSV file. Export with version 0.23.0 or later.")
             : null;
 
     private static async Task<IResult> ExportWithSecretsAsync(

@@ -88,15 +88,22 @@ public sealed partial class RejectionResolver(
         foreach (var chunk in byId.Select(rows => rows.Key).Chunk(MaxEvents))
         {
             var reply = await client.AskAsync(new FindAcceptedEvents(id, chunk), cancellationToken);
-            if (reply.Value is not { AcceptedAt: { } times, PayloadRecords: { } records, EventIds: var eventIds })
+            if (reply.Value is not { AcceptedAt: { } times, PayloadRecords: var records, EventIds: var eventIds })
             {
                 break;
             }
 
-            var later = eventIds.Zip(times, records)
-                .Where(e => byId[e.First].All(rejection => rejection.Precedes(e.Second)))
-                .ToLookup(e => e.Third, e => e.First);
-            foreach (var (eventId, type) in await ReadTypesAsync(id, later, cancellationToken))
+            var later = eventIds.Index().Where(e => byId[e.Item].All(rejection => rejection.Precedes(times[e.Index])));
+            // compat: 0.22
+            // That version names no records, and resolves by the id alone.
+            if (records is null)
+            {
+                resolved.AddRange(later.SelectMany(e => byId[e.Item]));
+                continue;
+            }
+
+            var byRecord = later.ToLookup(e => records[e.Index], e => e.Item);
+            foreach (var (eventId, type) in await ReadTypesAsync(id, byRecord, cancellationToken))
             {
                 resolved.AddRange(byId[eventId].Where(rejection => RejectedEvent.IsSameType(rejection.Type, type)));
             }

@@ -89,6 +89,14 @@ public sealed class TypedPayloadTests
     }
 
     [Fact]
+    public void A_row_with_NaN_that_was_once_accepted_can_be_resent()
+    {
+        var row = new RenderedEvent("a", "1", Encoding.UTF8.GetBytes(Head + ""","data":{"score":NaN,"b":"NaN"}}"""));
+
+        Assert.EndsWith("""{"score":null,"b":"NaN"}}""", Parse(row.AsOnceAccepted().Payload), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_services_NaN_does_not_become_null()
     {
         foreach (var data in new object[] { new { A = double.NaN }, new JObject { ["a"] = double.NaN } })

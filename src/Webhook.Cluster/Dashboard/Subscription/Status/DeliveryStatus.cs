@@ -307,11 +307,11 @@ public sealed record DeliveryStatus(
         int? status, ErrorKind kind, SubscriptionView view, string? type = null) =>
         kind switch
         {
-            // The URL and the credentials have worked before, and only some types are affected.
+            // Only some types have failed. The others may not have been tried since the URL or a credential changed.
             _ when view.Delivered > 0 && UndeliveredTypes.MayConcernType(status, kind)
                 && view.UndeliveredTypes?.ListAll().Contains(type) == true => (
                 $"Check how the endpoint {(status == 403 ? "and its firewall handle" : "handles")} events of type {type}. "
-                    + "To compare, test this type and another.",
+                    + $"To compare, test this type and another.{AdviceIfEveryTypeFails(status)}",
                 Remedy.SendTest),
             ErrorKind.UnknownHost or ErrorKind.NoNameServer => ("Check the URL.", Remedy.ChangeUrl),
             ErrorKind.UndecryptableSecret or ErrorKind.WrongAuthorization => ("", Remedy.ChangeAuthorization),
@@ -319,6 +319,13 @@ public sealed record DeliveryStatus(
             ErrorKind.EndpointSetup => ("", Remedy.RetryNow),
             _ => AdviceFor(status, view),
         };
+
+    private static string AdviceIfEveryTypeFails(int? status) => status switch
+    {
+        403 => " If both fail, check the credentials.",
+        404 or 405 or 410 => " If both fail, check the URL for typos.",
+        _ => "",
+    };
 
     private static (string Advice, Remedy Remedy) AdviceFor(int? status, SubscriptionView view) =>
         status switch

@@ -34,13 +34,18 @@ internal sealed record ReplayIndex(ImmutableSortedSet<long> Live, ImmutableSorte
     /// <summary>The positions of a learner's replayed events that are ahead of <paramref name="position"/>, in order.</summary>
     public IEnumerable<long> ReplayedBefore(ulong learner, long position)
     {
-        // Neither key is in the set, so the complement of each result is the index at which the key would be.
-        var end = ~Replayed.IndexOf((learner, position));
-        for (var i = ~Replayed.IndexOf((learner, long.MinValue)); i < end; i++)
+        var end = IndexFor(learner, position);
+        for (var i = IndexFor(learner, long.MinValue); i < end; i++)
         {
             yield return Replayed[i].Position;
         }
     }
+
+    public int CountReplayedBefore(ulong learner, long position) =>
+        IndexFor(learner, position) - IndexFor(learner, long.MinValue);
+
+    /// <summary>The index that a key would have. The position is never a replay's, so the key is not in the set.</summary>
+    private int IndexFor(ulong learner, long position) => ~Replayed.IndexOf((learner, position));
 
     private static (ulong Learner, long Position)? KeyOf(QueuedEvent replayed) =>
         PayloadIds.HashLearner(replayed.Payload) is { } learner ? (learner, replayed.Position) : null;

@@ -31,7 +31,7 @@ internal sealed class LiveFirstOrder(
     {
         while (_picked.Count < slots)
         {
-            var oldest = FindFirst(held.Queued.Values);
+            var oldest = ListStartable(held.Queued.Values).FirstOrDefault();
             if (Choose(oldest) is not { } next)
             {
                 break;
@@ -64,22 +64,56 @@ internal sealed class LiveFirstOrder(
             return oldest;
         }
 
-        if (FindFirst(held.Replays!.Live.Select(position => held.Queued[position])) is not { } live)
+        if (FindOvertaking() is not { } overtaking)
         {
             return oldest;
         }
 
-        var overtaking = FindOwnReplay(live) ?? live;
         var mayOvertake = oldest is null || Overtakes < MaxOvertakes || overtaking.Position == inFlight.LastFailedPosition;
         return mayOvertake ? overtaking : oldest;
     }
 
-    /// <summary>Finds the first event that is durable and due, and whose learner has no event in flight.</summary>
-    private QueuedEvent? FindFirst(IEnumerable<QueuedEvent> events) => events
+    /// <summary>
+    /// Finds a live event, or a replayed event of its learner. The first turn after the replay's goes to the oldest live event,
+    /// so that none starves. The others go to the event with the fewest replays ahead, so that no learner holds up another.
+    /// </summary>
+    private QueuedEvent? FindOvertaking()
+    {
+        (QueuedEvent? Event, int Ahead) best = (null, int.MaxValue);
+        var mayPass = Overtakes > 0;
+        // A failed POST is repeated whatever has arrived since.
+        var seeksFailed = inFlight.LastFailedPosition is { } failed && held.Queued.ContainsKey(failed);
+        foreach (var live in ListStartable(held.Replays!.Live.Select(position => held.Queued[position])))
+        {
+            var (next, ahead) = FindOwnReplay(live) is { } replay ? (replay, CountOwnReplays(live)) : (live, 0);
+            if (next.Position == inFlight.LastFailedPosition)
+            {
+                return next;
+            }
+
+            if (best.Event is null || (mayPass && ahead < best.Ahead))
+            {
+                best = (next, ahead);
+            }
+
+            if (best.Ahead == 0 || !(mayPass || seeksFailed))
+            {
+                break;
+            }
+        }
+
+        return best.Event;
+    }
+
+    /// <summary>Lists the first events that are durable and due, and whose learners have no event in flight.</summary>
+    private IEnumerable<QueuedEvent> ListStartable(IEnumerable<QueuedEvent> events) => events
         .TakeWhile(queued => queued.Position <= lastDurable)
         .Where(IsDue)
         .Take(DeliveryPlanner.MaxLookahead)
-        .FirstOrDefault(queued => !IsLearnerBusy(queued));
+        .Where(queued => !IsLearnerBusy(queued));
+
+    private int CountOwnReplays(QueuedEvent live) =>
+        held.Replays!.CountReplayedBefore(PayloadIds.HashLearner(live.Payload)!.Value, live.Position);
 
     private QueuedEvent? FindOwnReplay(QueuedEvent live) =>
         PayloadIds.HashLearner(live.Payload) is { } learner

@@ -87,6 +87,9 @@ public sealed class LastReplayTests(Chromium chromium) : IClassFixture<Chromium>
         await OpenEventsAsync(window, "customer-1");
         await window.By(AriaRole.Button, "Continue replay").ClickAsync();
         await window.SaysAsync("To queue the rest, choose Continue replay");
+        await window.OpenTabAsync("Changes");
+        await Assertions.Expect(window.Page.Locator("#changes")).ToBeAttachedAsync();
+        await Assertions.Expect(window.Page.Locator(".last-replay")).ToContainTextAsync("stopped");
     }
 
     [Fact]

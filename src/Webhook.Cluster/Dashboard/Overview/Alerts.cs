@@ -263,7 +263,7 @@ internal static class Alerts
                 Severity.Warning,
                 $"{have} {DisplayText.Format(table.Parked, "parked event")}. Parked events are not retried until replayed."),
             ProblemKind.ReplayStopped =>
-                (Severity.Warning, $"{have} a stopped replay. Its remaining events expire unless it is continued."),
+                (Severity.Warning, $"{have} a stopped replay. Events expire unless their replay is continued."),
             ProblemKind.Deferred => (Severity.Info, $"{have} events that are deferred after a refusal."),
             ProblemKind.Behind => (
                 Severity.Warning,

@@ -33,7 +33,9 @@ internal sealed partial class Rules
             return;
         }
 
-        Assert.True(!isFirst || overtaken.TrueForAll(e => e.IsReplayed), "A first POST overtakes a live event.");
+        Assert.True(
+            !isFirst || overtaken.TrueForAll(e => e.IsReplayed || IsBehindOwnReplay(e)),
+            "A first POST overtakes a live event that is waiting for no replay.");
         Assert.True(state.Retry is not { Number: > 0 } || overtaken.Count == 0, "A retry overtakes an event.");
         Assert.True(
             !isFirst || !posted.IsReplayed || overtaken.Count == 0
@@ -42,6 +44,9 @@ internal sealed partial class Rules
         var before = _overtakes.Life == Lives ? _overtakes.Count : 0;
         _overtakes = (Lives, isFirst && overtaken.Count > 0 ? before + 1 : 0);
         Assert.True(_overtakes.Count <= 3, "Four POSTs in a row overtake the replay.");
+
+        bool IsBehindOwnReplay(QueuedEvent live) =>
+            state.Held.Queued.Values.Any(e => e.IsReplayed && e.Position < live.Position && HaveSameLearner(e, live));
     }
 
     private static bool HaveSameLearner(QueuedEvent a, QueuedEvent b) =>

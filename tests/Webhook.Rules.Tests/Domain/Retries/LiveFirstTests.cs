@@ -29,7 +29,40 @@ public class LiveFirstTests
         var subscription = Replaying(9, learnerOf: i => i > 4 ? 5 : i);
         subscription.Accept("live", Timeline.Payload(5, "lesson"));
         Send(subscription, "next");
-        Assert.Equal("r1 r5 r6 r7 r2 r8 r9 live r3 next r4", Drain(subscription));
+        Assert.Equal("r1 r5 next r6 r2 r7 r8 r9 r3 live r4", Drain(subscription));
+    }
+
+    [Fact]
+    public void A_live_event_does_not_wait_for_the_replays_of_other_live_events_learners()
+    {
+        var subscription = Replaying(100, learnerOf: i => i <= 50 ? 100 + i : i == 100 ? 99 : i % 10);
+        Enumerable.Range(0, 10).ToList().ForEach(i => subscription.Accept($"class{i}", Timeline.Payload(i, "lesson")));
+        subscription.Accept("one-replay", Timeline.Payload(99, "lesson"));
+        Send(subscription, "new");
+        Assert.StartsWith("r1 r60 new r100 r2 r70 one-replay", Drain(subscription), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_learner_with_replayed_events_is_served_under_constant_live_traffic()
+    {
+        var subscription = Replaying(20, learnerOf: i => Math.Min(i, 19));
+        subscription.Accept("live", Timeline.Payload(19, "lesson"));
+        Send(subscription, "a", "b", "c", "d", "e", "f", "g", "h");
+        Assert.StartsWith("r1 r19 a b r2 r20 live", Drain(subscription), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_quick_retry_repeats_a_POST_that_has_passed_a_waiting_live_event()
+    {
+        var subscription = Replaying(9, learnerOf: i => i == 9 ? 9 : Math.Min(i, 4));
+        subscription.Accept("many", Timeline.Payload(4, "lesson"));
+        subscription.Accept("few", Timeline.Payload(9, "lesson"));
+        subscription.Finish("r1", End.Ok);
+        subscription.Finish("r4", End.Ok);
+        subscription.Finish("r9", End.Broken);
+        Send(subscription, "new");
+        subscription.Seconds(2);
+        Assert.Equal(["r9"], subscription.OpenIds);
     }
 
     [Fact]

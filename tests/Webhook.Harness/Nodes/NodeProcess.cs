@@ -131,10 +131,14 @@ public sealed class NodeProcess : INode, IDisposable
     public void Freeze() => Running.Signal(SigStop);
 
     /// <summary>Sends SIGCONT.</summary>
-    public void Thaw() => Running.Signal(PosixSignal.SIGCONT);
+    public void Thaw() => Running.Signal(SigCont);
 
     /// <summary><see cref="PosixSignal"/> has no name for SIGSTOP, but takes the system's number.</summary>
     public static PosixSignal SigStop => (PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19);
+
+    /// <summary>SIGCONT, which Windows lacks.</summary>
+    public static PosixSignal SigCont =>
+        OperatingSystem.IsWindows() ? throw new PlatformNotSupportedException() : PosixSignal.SIGCONT;
 
     /// <summary>Waits for the process to exit, and returns its exit code.</summary>
     /// <exception cref="OperationCanceledException">No exit within <paramref name="atMost"/>, by default 90 s.</exception>

@@ -29,7 +29,7 @@ public sealed class ContainerTests(SharedPostgres postgres) : IClassFixture<Shar
                 "the pause has begun");
             // The length of the pause is what the node reacts to.
             await Task.Delay(TimeSpan.FromSeconds(11));
-            process.Signal(PosixSignal.SIGCONT);
+            process.Signal(NodeProcess.SigCont);
         }
 
         Assert.Equal(137, await node.ExitedAsync());

@@ -6,7 +6,6 @@ using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
 using static Webhook.Tests.Subscriptions.Listing.ListRows;

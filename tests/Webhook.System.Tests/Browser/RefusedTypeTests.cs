@@ -36,7 +36,8 @@ public sealed class RefusedTypeTests(CatalogNode platform, Chromium chromium)
         await window.OpenPortalAsync(await customers.LinkAsync(id));
 
         await Expect(window.Page.Locator("#status")).ToContainTextAsync(Course);
-        await Expect(window.Page.Locator("section.status")).Not.ToContainTextAsync("URL");
+        await Expect(window.Page.Locator("section.status")).ToContainTextAsync("Check how the endpoint handles");
+        await Expect(window.By(AriaRole.Button, "Edit URL")).ToHaveCountAsync(0);
         await window.By(AriaRole.Link, "Attempts").Or(window.By(AriaRole.Tab, "Attempts")).ClickAsync();
         await Expect(window.By(AriaRole.Table, "Recent attempts")).ToContainTextAsync(Course);
         await window.ShootAsync("refused-type", true);

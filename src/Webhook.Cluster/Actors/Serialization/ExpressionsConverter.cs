@@ -14,11 +14,19 @@ internal sealed class ExpressionsConverter : JsonConverter<IReadOnlyDictionary<s
         ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         List<string> texts = [];
-        return JsonElement.ParseValue(ref reader).EnumerateObject().ToDictionary(
-            entry => entry.Name,
-            entry => entry.Value.ValueKind == JsonValueKind.Null
-                ? null
-                : new TypeExpressions(ReadText(entry.Value[0]), ReadText(entry.Value[1])));
+        return JsonElement.ParseValue(ref reader).EnumerateObject().ToDictionary(type => type.Name, type => ReadEntry(type.Value));
+
+        TypeExpressions? ReadEntry(JsonElement entry)
+        {
+            if (entry.ValueKind == JsonValueKind.Null)
+            {
+                return null;
+            }
+
+            return entry.GetArrayLength() >= 2
+                ? new TypeExpressions(ReadText(entry[0]), ReadText(entry[1]))
+                : throw new JsonException("An entry needs a filter and a transformation.");
+        }
 
         string? ReadText(JsonElement value)
         {

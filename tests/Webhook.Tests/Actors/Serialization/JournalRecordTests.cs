@@ -585,6 +585,26 @@ public sealed class JournalRecordTests
         Assert.Throws<SerializationException>(() => JournalRecords.Table.Read(bytes[..^1], JournalRecords.Snapshot));
     }
 
+    [Theory]
+    [InlineData("[]")]
+    [InlineData("[null]")]
+    [InlineData("[0,null]")]
+    [InlineData("\"data\"")]
+    public void A_damaged_entry_in_expressions_is_an_invalid_record(string entry)
+    {
+        Assert.NotNull(Read("[\"data\",0]"));
+        Assert.Throws<SerializationException>(() => Read(entry));
+
+        static object Read(string entry) => JournalRecords.Table.Read(
+            Encoding.UTF8.GetBytes(
+                $$"""
+                {"settings":{"callback_url":"https://example.com","authorization":null,"max_in_flight":1,"signing_secret":null,
+                "previous_secret":null,"previous_secret_until":null,"event_types":"a.b","expressions":{"a.b":{{entry}} } },
+                "at":"2026-01-02T03:04:05+00:00"}
+                """),
+            "sa6");
+    }
+
     [Fact]
     public void An_unencrypted_secret_is_never_written()
     {

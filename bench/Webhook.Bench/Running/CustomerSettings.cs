@@ -91,11 +91,11 @@ internal static class CustomerSettings
     }
 
     /// <summary>The body includes its nulls, so that the PUT removes the settings of another kind.</summary>
-    public static JsonNode ToPutBody(SubscriptionSettings settings)
+    public static JsonNode ToPutBody(SubscriptionSettings settings, bool withExpressions)
     {
         var body = JsonSerializer.SerializeToNode(ToFields(settings))!.AsObject();
-        // compat: 0.22. That release refuses the field, and is the baseline for lessons.
-        if (settings.EventTypes is null)
+        // compat: 0.22. That release refuses the field, and is the baseline.
+        if (!withExpressions)
         {
             body.Remove("expressions");
         }

@@ -218,6 +218,19 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
     }
 
     [Fact]
+    public async Task An_event_with_the_learners_id_is_listed_even_if_SQLite_has_its_subscription_as_a_blob()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite);
+        var outbox = new LessonOutbox(database.Connect);
+        await database.CommitAsync(outbox, EventOf("a", Ann), EventOf("a", Ann with { Email = "" }) with { EventId = "same-id" });
+        await database.ExecuteAsync("UPDATE lesson_outbox SET subscription_id = CAST(subscription_id AS blob)");
+
+        var result = await outbox.EraseAsync("ann@example.com");
+
+        Assert.Equal((1, new RelatedOutboxEvent("a", "same-id", Id)), (result.Erased, Assert.Single(result.Related)));
+    }
+
+    [Fact]
     [SystemTest]
     public async Task Event_that_gets_its_receipt_during_the_erasure_is_not_kept()
     {

@@ -56,4 +56,32 @@ public sealed class RefusedTypeTests(CatalogNode platform, Chromium chromium)
         await window.ShootAsync("refused-type-check", false);
         await window.AssertAccessibleAsync();
     }
+
+    [Fact]
+    public async Task If_the_failing_type_cannot_be_tested_a_passed_test_of_another_offers_to_deliver_the_queue()
+    {
+        const string id = "untestable-type";
+        var customers = new Customers(platform.Node);
+        var isFixed = false;
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => Volatile.Read(ref isFixed) ? 200 : 500);
+        var expressions = new Dictionary<string, object> { [Badge] = new { filter = (string?)null, transformation = "data" } };
+        using var saved = await platform.Node.Api.PutAsJsonAsync(
+            $"/v1/subscriptions/{id}", new { callback_url = endpoint.Url, event_types = $"{Lesson},{Badge}", expressions });
+        saved.EnsureSuccessStatusCode();
+        using var badge = JsonContent.Create(new { type = Badge, timestamp = DateTime.UtcNow, data = new { badge = "gold" } });
+        badge.Headers.Add("Idempotency-Key", "badge-1");
+        (await platform.Node.Api.PostAsync($"/v1/subscriptions/{id}/events", badge)).EnsureSuccessStatusCode();
+        await customers.UntilAsync(
+            id, view => view.GetProperty("phase").GetString() is "Waiting" or "Suspended", "the badge has failed");
+        await using var window = await chromium.OpenAsync(platform.Node.Setup.Url);
+        await window.OpenPortalAsync(await customers.LinkAsync(id));
+        await Expect(window.Page.Locator("section.status")).ToContainTextAsync(Badge);
+        Volatile.Write(ref isFixed, true);
+
+        await window.OpenDialogAsync("Send test");
+
+        await window.SaysAsync($"{Lesson}: Test");
+        await window.LeaveDialogAsync("Deliver 1 queued event now");
+        await customers.UntilAsync(id, view => view.GetProperty("delivered").GetInt32() == 1, "the badge is delivered");
+    }
 }

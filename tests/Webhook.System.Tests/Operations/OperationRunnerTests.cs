@@ -29,7 +29,8 @@ public sealed class OperationRunnerTests(SharedNode shared) : IClassFixture<Shar
         await events.ReplayParkedAsync(Operator, "a");
         await events.ReplayParkedAsync(Operator, view);
         await events.CountBetweenAsync(Operator, view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue), default);
-        await events.ReplayBetweenAsync(CustomerOf(view), view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1)));
+        await events.ReplayBetweenAsync(
+            CustomerOf(view), view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddDays(1)));
         await subscriptions.PauseAsync(CustomerOf(view), view);
         await subscriptions.AcceptInvitationAsync(invited, "b", SettingsChange.None with { CallbackUrl = Url });
         await Assert.ThrowsAsync<TaskCanceledException>(

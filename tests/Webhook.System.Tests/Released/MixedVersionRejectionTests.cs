@@ -28,7 +28,8 @@ public sealed class MixedVersionRejectionTests(SharedPostgres postgres) : IClass
 
         async Task<HttpStatusCode> SendAsync(string completedAt)
         {
-            var lesson = new { user = new { id = "1", name = "" }, lesson = new { id = "1", title = "T" }, completed_at = completedAt };
+            var user = new { id = "1", name = "" };
+            var lesson = new { user, lesson = new { id = "1", title = "T" }, completed_at = completedAt };
             using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/a/events")
             {
                 Headers = { { "Idempotency-Key", "event-1" } },

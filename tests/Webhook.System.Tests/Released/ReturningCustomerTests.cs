@@ -38,6 +38,10 @@ public sealed class ReturningCustomerTests
             Assert.Equal(2, (await current.ReadSubscriptionAsync("a")).GetProperty("undelivered").GetInt32());
             await current.PutSubscriptionAsync("a", settings);
             await AwaitStatementAsync(current, "delivered", "removed", "removed");
+            await Eventually.TrueAsync(
+                async () => (await current.Api.GetStringAsync(new Uri("/v1/audit", UriKind.Relative)))
+                    .Contains("had expired", StringComparison.Ordinal),
+                "the audit log says why the events were discarded");
             using var replay = await current.Api.PostAsJsonAsync(
                 "/v1/subscriptions/a/replay", new { events = (string[])["expired"] });
             Assert.Equal(0, (await replay.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("queued").GetInt32());

@@ -50,7 +50,8 @@ public sealed class RecoveryReportTests
         report.Print();
 
         Assert.Matches(@"Before you start.*event types.*\s+customer-1", console.Output);
-        Assert.Matches(@"--event-types.*\s+webhook outbox retry.*--subscription.*\s+webhook outbox resend.*--subscription", console.Output);
+        Assert.Matches(
+            @"--event-types.*\s+webhook outbox retry.*--subscription.*\s+webhook outbox resend.*--subscription", console.Output);
     }
 
     /// <summary>The saved audit log has only <paramref name="change"/>, and the backup's last entry is nine days old.</summary>

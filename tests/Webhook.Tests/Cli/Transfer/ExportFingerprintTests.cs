@@ -244,6 +244,22 @@ public sealed class ExportFingerprintTests(SharedNode shared) : IClassFixture<Sh
         Assert.NotEqual(Secrets, ExportFingerprint.HashSecrets([1], "b", ["token"]));
     }
 
+    [Fact]
+    public async Task A_row_that_fails_between_its_steps_names_the_option_that_completes_it()
+    {
+        await CreateAsync(pause: true);
+        var export = Edit(EditContact(await ExportAsync("json")), """{"paused":false}""");
+        await File.WriteAllTextAsync(_folder.File, export);
+        await using var gateway = await NoResumeGateway.StartAsync(shared.Node);
+
+        var (code, output, error) = await CommandRunner.RunAsync(
+            ["subscription", "import", _folder.File, "--url", gateway.BaseAddress]);
+
+        Assert.Equal((1, "new@example.com", "Paused"), (code, await ReadAsync("contact_email"), await ReadAsync("phase")));
+        Assert.Matches($"(?s)partly.*{Option}", output + error);
+        Assert.Equal((0, "Idle"), ((await ImportAsync(export, Option)).Code, await ReadAsync("phase")));
+    }
+
     private static string EditContact(string export) => export.Replace("old@", "new@", StringComparison.Ordinal);
 
     private static string Edit(string export, string fields)
@@ -299,6 +315,28 @@ public sealed class ExportFingerprintTests(SharedNode shared) : IClassFixture<Sh
         await File.WriteAllTextAsync(_folder.File, text);
         return await CommandRunner.RunAsync(
             ["subscription", "import", _folder.File, "--url", $"{shared.Node.Http.BaseAddress}", .. options]);
+    }
+
+    /// <summary>Forwards every request to the node, except a resume.</summary>
+    private sealed class NoResumeGateway : LoopbackServer
+    {
+        private NoResumeGateway(ApiNode node) => Routes.Map("/{**path}", async (string path, HttpRequest request) =>
+        {
+            if (path.EndsWith("/resume", StringComparison.Ordinal))
+            {
+                return Results.StatusCode(StatusCodes.Status403Forbidden);
+            }
+
+            using var reader = new StreamReader(request.Body);
+            var body = await reader.ReadToEndAsync();
+            var (status, response) = await node.CallAsync(
+                new HttpMethod(request.Method), $"/{path}{request.QueryString}", body.Length == 0 ? null : body);
+            return Results.Text($"{response}", "application/json", statusCode: (int)status);
+        });
+
+        public string BaseAddress => Address;
+
+        public static Task<NoResumeGateway> StartAsync(ApiNode node) => StartAsync(new NoResumeGateway(node));
     }
 
     /// <summary>Shows every subscription with another URL, and has no route that checks a fingerprint.</summary>

@@ -209,7 +209,8 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             [0, 0, 0, 0, 0, 0, 0, 11, 14],
             Enumerable.Range(1, 9)
                 .Select(e => Enumerable.Range(1, 20).Count(record => dropped.Contains($"event-{e}", null, record))));
-        Assert.Empty(await Past.DeliveredByIdAsync("a", new Dictionary<string, long> { ["event-8"] = 1 }, CancellationToken.None).ToListAsync());
+        var records = new Dictionary<string, long> { ["event-8"] = 1 };
+        Assert.Empty(await Past.DeliveredByIdAsync("a", records, CancellationToken.None).ToListAsync());
         Assert.True((await ReadTrailAsync("event-8", 1)).Payload.IsEmpty);
     }
 

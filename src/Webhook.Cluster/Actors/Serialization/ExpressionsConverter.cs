@@ -14,7 +14,8 @@ internal sealed class ExpressionsConverter : JsonConverter<IReadOnlyDictionary<s
         ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
         List<string> texts = [];
-        return JsonElement.ParseValue(ref reader).EnumerateObject().ToDictionary(type => type.Name, type => ReadEntry(type.Value));
+        return JsonElement.ParseValue(ref reader).EnumerateObject()
+            .ToDictionary(type => type.Name, type => ReadEntry(type.Value));
 
         TypeExpressions? ReadEntry(JsonElement entry)
         {

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
@@ -265,6 +266,25 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
 
         await SweepAsync(node, 18 * Minute);
         Assert.Equal(["sent"], TakeOutcomes(emails));
+    }
+
+    [Fact]
+    public async Task A_database_outage_ends_the_sweep_and_postpones_no_email()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
+        await using var node = await StartAsync(server);
+        await SuspendAsync(node, "a", endpoint, "a@example.com");
+        await SuspendAsync(node, "b", endpoint, "b@example.com");
+        using var emails = CollectEmails(node);
+        var stopped = Database.Open(DatabaseProvider.PostgreSql, $"Host={_folder.Path}");
+        var contacts = ActivatorUtilities.CreateInstance<ContactTable>(node.Services, stopped);
+
+        await Assert.ThrowsAnyAsync<DbException>(() => SweepAsync(node, 2 * Minute, contacts));
+        Assert.Empty(TakeOutcomes(emails));
+
+        await SweepAsync(node, 4 * Minute);
+        Assert.Equal(["sent", "sent"], TakeOutcomes(emails));
     }
 
     [Fact]

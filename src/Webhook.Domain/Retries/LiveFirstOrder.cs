@@ -14,6 +14,9 @@ internal sealed class LiveFirstOrder(
     /// <summary>Every fourth POST is the oldest replayed event, so that a replay ends under constant live traffic.</summary>
     private const int MaxOvertakes = 3;
 
+    /// <summary>A live event with more replays ahead gets no reserved turn, because it would occupy that turn for long.</summary>
+    private const int MaxReplaysForReservedTurn = 20;
+
     private readonly List<QueuedEvent> _picked = [];
 
     /// <summary><see cref="InFlightAttempts.Overtakes"/> once the picked events have started.</summary>
@@ -74,13 +77,13 @@ internal sealed class LiveFirstOrder(
     }
 
     /// <summary>
-    /// Finds a live event, or a replayed event of its learner. The first turn after the replay's goes to the oldest live event,
-    /// so that none starves. The others go to the event with the fewest replays ahead, so that no learner holds up another.
+    /// Finds a live event, or a replayed event of its learner. The first turn after the replay's is reserved for the oldest
+    /// live event, so that it does not starve. The others go to the event with the fewest replays ahead.
     /// </summary>
     private QueuedEvent? FindOvertaking()
     {
         (QueuedEvent? Event, int Ahead) best = (null, int.MaxValue);
-        var mayPass = Overtakes > 0;
+        var maxAhead = Overtakes > 0 ? 0 : MaxReplaysForReservedTurn;
         // A failed POST is repeated whatever has arrived since.
         var seeksFailed = inFlight.LastFailedPosition is { } failed && held.Queued.ContainsKey(failed);
         foreach (var live in ListStartable(held.Replays!.Live.Select(position => held.Queued[position])))
@@ -91,12 +94,12 @@ internal sealed class LiveFirstOrder(
                 return next;
             }
 
-            if (best.Event is null || (mayPass && ahead < best.Ahead))
+            if (best.Event is null || (best.Ahead > maxAhead && ahead < best.Ahead))
             {
                 best = (next, ahead);
             }
 
-            if (best.Ahead == 0 || !(mayPass || seeksFailed))
+            if (best.Ahead == 0 || (best.Ahead <= maxAhead && !seeksFailed))
             {
                 break;
             }

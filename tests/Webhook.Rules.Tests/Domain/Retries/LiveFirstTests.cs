@@ -52,6 +52,16 @@ public class LiveFirstTests
     }
 
     [Fact]
+    public void A_learner_with_many_replayed_events_takes_no_turn_that_other_learners_need()
+    {
+        var subscription = Replaying(60, learnerOf: i => i is > 20 and < 60 ? 21 : i);
+        subscription.Accept("many", Timeline.Payload(21, "lesson"));
+        subscription.Accept("few", Timeline.Payload(60, "lesson"));
+        Send(subscription, "a", "b", "c", "d", "e", "f");
+        Assert.Matches("^r1 r60 few a r2 b c d r3 e f r21 .* r59 (r[0-9]+ )?many", Drain(subscription));
+    }
+
+    [Fact]
     public void A_quick_retry_repeats_a_POST_that_has_passed_a_waiting_live_event()
     {
         var subscription = Replaying(9, learnerOf: i => i == 9 ? 9 : Math.Min(i, 4));

@@ -65,6 +65,18 @@ public sealed class SelectionFormTests
     }
 
     [Fact]
+    public void A_type_can_still_be_copied_from_after_another_type_has_copied_its_filter()
+    {
+        var form = new SelectionForm(new TypeSelection(null, Sales, null));
+        form.Tick(Course, true);
+        form.Tick("badge.earned", true);
+
+        form.InputOf(Course).CopyFilter(Sales);
+
+        Assert.Equal([new(Lesson, Sales), new(Course, Sales)], form.ListFilters("badge.earned"));
+    }
+
+    [Fact]
     public void Lessons_that_are_selected_again_are_asked_for_and_can_use_their_earlier_filter()
     {
         var form = new SelectionForm(new TypeSelection([Course], Passed, null, Entry(Course, Sales, null)));

@@ -97,11 +97,11 @@ public sealed class SelectionForm
         return input;
     }
 
-    /// <summary>The distinct filters that a type can copy.</summary>
+    /// <summary>The filters that a type can copy.</summary>
     internal IReadOnlyList<ExpressionSource> ListFilters(string type) => ListSources(
         type, input => input.FilterText, other => FilterForm.Parse(Stored.For(other).Filter, Stored.LabelOf(other)).Expression);
 
-    /// <summary>The distinct transformations that a type can copy.</summary>
+    /// <summary>The transformations that a type can copy.</summary>
     internal IReadOnlyList<ExpressionSource> ListTransformations(string type) =>
         ListSources(type, input => input.TransformationText, other => Stored.For(other).Transformation);
 
@@ -146,7 +146,7 @@ public sealed class SelectionForm
         var others = Types.Union(Stored.Types).Prepend(EventType.Lesson).Distinct().Where(other => other != type)
             .Select(other => new ExpressionSource(other, (IsTicked(other) ? entered(InputOf(other)) : stored(other)) ?? ""));
         var sources = InputOf(type).IsNew ? others.Prepend(new ExpressionSource(type, stored(type) ?? "")) : others;
-        return [.. sources.Where(source => source.Text.Length > 0).DistinctBy(source => source.Text)];
+        return [.. sources.Where(source => source.Text.Length > 0)];
     }
 }
 

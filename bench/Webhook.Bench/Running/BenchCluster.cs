@@ -34,7 +34,7 @@ internal sealed class BenchCluster : IAsyncDisposable
     private Database? _database;
     private ProductionSetup? _production;
     private SecretVault? _vault;
-    private bool _hasUsedExpressions;
+    private bool _hasListedTypes;
     private readonly Dictionary<string, string> _environment;
     private string[] _endpointPorts = [];
     private long _nextEvent;
@@ -179,12 +179,12 @@ internal sealed class BenchCluster : IAsyncDisposable
     public Task SubscribeToAsync(
         long first, long count, Func<long, string> urlOf, int maxInFlight, CancellationToken cancellation)
     {
-        _hasUsedExpressions |= Customer == CustomerKind.TypedExpressions;
+        _hasListedTypes |= Customer is CustomerKind.Listed or CustomerKind.Typed or CustomerKind.TypedExpressions;
         var options = new ParallelOptions { MaxDegreeOfParallelism = CallsAtOnce, CancellationToken = cancellation };
         return Parallel.ForAsync(first, first + count, options, async (number, _) =>
         {
             var settings = SettingsOf(number, urlOf(number)) with { MaxInFlight = maxInFlight };
-            var body = CustomerSettings.ToPutBody(settings, _hasUsedExpressions);
+            var body = CustomerSettings.ToPutBody(settings, withExpressions: _hasListedTypes);
             await _nodes[(int)(number % _nodes.Count)].PutSubscriptionAsync(EventIds.Subscription(number), body);
         });
     }

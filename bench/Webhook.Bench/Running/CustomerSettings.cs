@@ -94,7 +94,7 @@ internal static class CustomerSettings
     public static JsonNode ToPutBody(SubscriptionSettings settings, bool withExpressions)
     {
         var body = JsonSerializer.SerializeToNode(ToFields(settings))!.AsObject();
-        // compat: 0.22. That release refuses the field, and is the baseline.
+        // compat: 0.22. That release refuses the field, and is the baseline for lessons.
         if (!withExpressions)
         {
             body.Remove("expressions");

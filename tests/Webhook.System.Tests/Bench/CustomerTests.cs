@@ -39,6 +39,7 @@ public sealed class CustomerTests
         Assert.Equal(["secret_set", "oauth"], await ChangeAsync(CustomerKind.OAuth));
         Assert.Equal(
             ["authorization_set", "secret_set", "filter", "transformation"], await ChangeAsync(CustomerKind.Expressions));
+        Assert.Equal(["authorization_set", "secret_set"], await ChangeAsync(CustomerKind.Listed));
         Assert.Contains("expressions", await ChangeAsync(CustomerKind.TypedExpressions));
         Assert.Empty(await ChangeAsync(CustomerKind.NoSecrets));
 

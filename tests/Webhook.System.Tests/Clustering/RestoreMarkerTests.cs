@@ -4,7 +4,7 @@ using Webhook.Harness.Databases;
 using Webhook.Harness.Network;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
-using Webhook.Tests.Persistence;
+using Webhook.Persistence.PostgreSql;
 using Webhook.Tests.Released;
 
 namespace Webhook.Tests.Clustering;
@@ -343,7 +343,8 @@ public sealed class RestoreMarkerTests : IAsyncLifetime, IDisposable
         {
             await server.BackUpAsync(_folder.File);
             await server.RestoreAsync(_folder.File);
-            PostgresPools.ClearUnlessKept();
+            // Commands run in this process, and would get the node's connections, which the restore has ended.
+            PostgreSqlConnections.ClearPool(PostgreSqlConnections.ApplyDefaults(server.ConnectionString));
             return;
         }
 

@@ -1,5 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
 using Webhook.Harness.Nodes;
-using Webhook.Tests.Telemetry;
 
 namespace Webhook.Tests.Hosting;
 
@@ -25,12 +26,16 @@ public sealed class CrashedServiceTests : IDisposable
     [Trait("Category", "Gate")]
     public async Task Running_node_logs_the_cause_flushes_its_telemetry_and_exits_with_1()
     {
-        await using var collector = await OtlpReceiver.StartAsync();
+        // The kernel keeps the export. A server in this busy process might not read it before the node stops waiting.
+        using var collector = new TcpListener(IPAddress.Loopback, 0);
+        collector.Start();
         using var node = new NodeProcess(Setup with
         {
             Environment = new Dictionary<string, string>
             {
-                ["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.Url,
+                ["OTEL_EXPORTER_OTLP_ENDPOINT"] = $"http://{collector.LocalEndpoint}",
+                ["OTEL_METRICS_EXPORTER"] = "none",
+                ["OTEL_TRACES_EXPORTER"] = "none",
                 ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf",
                 ["OTEL_BLRP_SCHEDULE_DELAY"] = "3600000",
             },
@@ -40,7 +45,11 @@ public sealed class CrashedServiceTests : IDisposable
         await File.WriteAllTextAsync(CrashFile, "");
 
         AssertCrashed(await node.ExitedAsync(), node.Output);
-        Assert.Contains(collector.Requests, request => request.AsSpan().IndexOf("service failed; exiting"u8) >= 0);
+        Assert.True(collector.Pending(), "The node exported nothing.");
+        using var export = await collector.AcceptSocketAsync();
+        var request = new byte[export.Available];
+        await export.ReceiveAsync(request);
+        Assert.True(request.AsSpan().IndexOf("service failed; exiting"u8) >= 0, "The export lacks the crash.");
     }
 
     [Fact]

@@ -28,6 +28,14 @@ internal static class SqlitePools
         }
     }
 
+    /// <summary>Counts the idle and the busy connections in the pool of an open connection.</summary>
+    public static int CountConnections(SqliteConnection open)
+    {
+        return ((ICollection)Read(Read(Read(open, "_innerConnection"), "_pool"), "_connections")).Count;
+
+        static object Read(object owner, string field) => owner.GetType().GetField(field, Private)!.GetValue(owner)!;
+    }
+
     /// <summary>Each spelling of a connection string has its own pool, and no public API lists them.</summary>
     private static List<string> ReadConnectionStrings()
     {

@@ -21,7 +21,7 @@ internal sealed class RowCounter(Database database)
     {
         if (database.Provider == DatabaseProvider.Sqlite)
         {
-            WatchPooledConnections();
+            await WatchPooledConnectionsAsync();
         }
 
         var before = await ReadAsync();
@@ -45,16 +45,26 @@ internal sealed class RowCounter(Database database)
             row => long.Parse(row.GetString(1), CultureInfo.InvariantCulture), "SHOW GLOBAL STATUS LIKE 'Handler_read%'")).Sum()),
     };
 
-    private void WatchPooledConnections()
+    /// <summary>Waits for busy connections, which return to the top of the pool and then get most of the work.</summary>
+    private async Task WatchPooledConnectionsAsync()
     {
-        var connections = Enumerable.Range(0, SqliteConnections).Select(_ => new SqliteConnection(ConnectionString)).ToList();
-        foreach (var connection in connections)
+        var connections = Enumerable.Range(0, SqliteConnections).Select(_ => OpenWatched()).ToList();
+        await Eventually.TrueAsync(
+            () =>
+            {
+                connections.Add(OpenWatched());
+                return connections.Count == SqlitePools.CountConnections(connections[0]);
+            },
+            "every pooled connection is watched");
+        connections.ForEach(connection => connection.Dispose());
+
+        SqliteConnection OpenWatched()
         {
+            var connection = new SqliteConnection(ConnectionString);
             connection.Open();
             raw.sqlite3_progress_handler(connection.Handle, InstructionsPerRow, CountRow, null);
+            return connection;
         }
-
-        connections.ForEach(connection => connection.Dispose());
 
         int CountRow(object _)
         {

@@ -116,7 +116,15 @@ public sealed class JournalReadsTests(SharedPostgres postgres, ITestOutputHelper
             await RunAsync(analyze);
         }
 
-        Task RunAsync(string statement) => database.Reserved.WriteAsync(connection => connection.ExecuteAsync(statement));
+        Task RunAsync(string statement) => database.Reserved.WriteAsync(async connection =>
+        {
+            await connection.ExecuteAsync(statement);
+            if (database.Provider == DatabaseProvider.PostgreSql)
+            {
+                // Otherwise the session may report these reads seconds later, during a count.
+                await connection.ExecuteAsync("SELECT pg_stat_force_next_flush()");
+            }
+        });
     }
 
     /// <summary>Writes events that the sweep will find expired, and leaves a gap for recent records. Nothing is POSTed.</summary>

@@ -70,6 +70,7 @@ public sealed class ImportFileTests
     [InlineData("id,authorization\na,\"hunter2\" x\n", 2, "quotes")]
     [InlineData("id,name,authorization\n\na,12\" disc,\"hunter2\" x\n", 3, "authorization: The cell's quotes")]
     [InlineData("sep=§\nid§authorization\na§hunter2\n", 1, "separator")]
+    [InlineData("sep=\u001f\nid\u001fauthorization\na\u001fhunter2\n", 1, "separator")]
     [InlineData("id,authorization\na,\"hunter2\"\"\n", 2, "quotes")]
     [InlineData("id,authorization\na,\"", 2, "quotes")]
     [InlineData("id,secret,\"authorization\na,,hunter2", 1, "quotes")]
@@ -82,6 +83,16 @@ public sealed class ImportFileTests
         Assert.Equal(line, error.Line);
         Assert.Contains(word, error.Text, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", error.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_file_with_any_separator_is_imported_or_gets_an_error()
+    {
+        Assert.All(Enumerable.Range(0, 256).Select(code => (char)code), separator =>
+        {
+            var file = ImportFile.Parse(Encoding.UTF8.GetBytes($"sep={separator}\nid{separator}paused\na{separator}true\n"));
+            Assert.True(file.Errors.Count > 0 || file.Rows.Count == 1);
+        });
     }
 
     [Theory]
